@@ -38,7 +38,7 @@ func renew(stored []draw, now time.Time) ([]draw, error) {
 }
 
 // expiry returns the earliest expiry among the drawn certificates that the objects show, and those of TLS Secrets.
-func (p *pass) expiry(draws []draw) (earliest time.Time) {
+func (p *pass) expiry(draws []draw) (earliest, renewal time.Time) {
 	var certs []string
 	for _, d := range draws {
 		if c := p.bySite[d.Site]; d.Site.Kind.certificate() && !d.Draft && (p.shows(&d) || c != nil && c.Value == d.Value && c.traced()) {
@@ -52,8 +52,8 @@ func (p *pass) expiry(draws []draw) (earliest time.Time) {
 	}
 	for _, text := range certs {
 		if cert := parseCertificate(text); cert != nil && (earliest.IsZero() || cert.NotAfter.Before(earliest)) {
-			earliest = cert.NotAfter
+			earliest, renewal = cert.NotAfter, cert.NotAfter.Add(-lifetime(cert)/3)
 		}
 	}
-	return earliest
+	return earliest, renewal
 }

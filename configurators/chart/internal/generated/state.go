@@ -26,6 +26,8 @@ type State struct {
 	Pins  []pin  `json:"pins,omitempty"`
 	// Expiry is the earliest expiry among the release's certificates, or zero.
 	Expiry time.Time `json:"expiry,omitzero"`
+	// Renewal is the time after which that certificate is due.
+	Renewal time.Time `json:"renewal,omitzero"`
 }
 
 // Secrets returns the generated values that no message may show.
@@ -187,7 +189,7 @@ func (p *pass) result(pins []pin, others []draw) (manifest.Manifest, State, erro
 	}
 	state.Draws = append(state.Draws, others...)
 	p.applyPins(state)
-	state.Expiry = p.expiry(state.Draws)
+	state.Expiry, state.Renewal = p.expiry(state.Draws)
 	return p.manifest, state, nil
 }
 

@@ -62,13 +62,14 @@ func Decode(secret configurator.JSON) Stored {
 		return stored
 	}
 	prefix, packed, _ := strings.Cut(value.Record, ":")
-	if number, _ := strconv.Atoi(prefix); number > format {
+	number, _ := strconv.Atoi(prefix)
+	if number > format {
 		stored.State = Newer
 		return stored
 	}
 	record := Record{Secrets: value.Secrets}
 	plain, err := Unpack(packed)
-	if err != nil || configurator.JSON(plain).Read(&record) != nil || record.Revision < 1 {
+	if number != format || err != nil || configurator.JSON(plain).Read(&record) != nil || record.Revision < 1 {
 		return stored
 	}
 	return Stored{Intact, stored.Version, record, plain}

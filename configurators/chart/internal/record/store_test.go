@@ -25,6 +25,7 @@ func TestStates(t *testing.T) {
 		intact:                                   Intact,
 		strings.Replace(intact, `"1:`, `"2:`, 1): Newer,
 		intact[:len(intact)-10] + `"}`:           Damaged,
+		strings.Replace(intact, `"1:`, `"x:`, 1): Damaged,
 		`"text"`:                                 Damaged,
 		`{}`:                                     Damaged,
 	} {

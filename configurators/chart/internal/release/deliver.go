@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"configurator.dev/chart/internal/manifest"
 	"configurator.dev/chart/internal/record"
@@ -43,10 +44,16 @@ func (r *run) deliver(next record.Record) error {
 	if err := r.createShared(next.Shared); err != nil {
 		return err
 	}
-	if left := next.Generated.Expiry.Sub(r.now); left > 0 {
-		r.output.End(configurator.Again{After: min(left, maxRequeue)})
+	for _, at := range []time.Time{next.Generated.Expiry, next.Generated.Renewal} {
+		if !r.now.After(at) {
+			r.output.End(configurator.Again{After: min(at.Sub(r.now), maxRequeue) + time.Second})
+		}
 	}
-	return r.report(statusOf(r.owner, next, r.live.kinds), obstacleOf(next, built.Settled, r.now))
+	shown := statusOf(r.owner, next, r.live.kinds, r.now)
+	if slices.Contains(shown.Warnings, dueWarning) && !slices.Contains(r.owner.Status.Warnings, dueWarning) {
+		r.output.Event(configurator.EventWarning, "CertificateDue", dueWarning)
+	}
+	return r.report(shown, obstacleOf(next, built.Settled, r.now))
 }
 
 // hold returns the stored set, which the host needs to start an undo, and to report a suspension.

@@ -2,6 +2,7 @@ package release
 
 import (
 	"maps"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"configurator.dev/chart/internal/manifest"
 	configurator "configurator.dev/sdk"
 	"configurator.dev/sdk/conditions"
+	"configurator.dev/sdk/configuratortest"
 )
 
 const (
@@ -218,7 +220,10 @@ func TestAnExpiredCertificateIsNotReadyUntilAnUpgrade(t *testing.T) {
 	// Outside the sandbox, certificates follow the real clock.
 	setClock := func(now time.Time) { w.fake.Input.Context.Now = configurator.Timestamp(now.UTC().Format(time.RFC3339)) }
 	setClock(time.Now())
-	w.equal(w.run(installed).Outcome.(configurator.Again).After.Round(24*time.Hour), 48*time.Hour)
+	w.equal(w.run(installed).Outcome.(configurator.Again).After.Round(time.Hour), 32*time.Hour)
+	setClock(time.Now().Add(33 * time.Hour))
+	w.equal(w.run(installed).Events[0].Reason, "CertificateDue")
+	w.equal(len(w.run(installed).Events), 0)
 	before := w.objects["Secret tls"].Text("data", "crt")
 	setClock(w.owner.Status.CertificatesExpire)
 	w.run(installed)
@@ -238,3 +243,40 @@ func TestOnlyADeletionRemovesTheRecord(t *testing.T) {
 		w.equal(len(output.Requests), requests)
 	}
 }
+
+func TestAChartsDemandForPasswordsAppliesOnlyIfOneWouldChange(t *testing.T) {
+	w := newWorld(t, files{
+		"templates/_guard.tpl": `{{- define "common.errors.upgrade.passwords.empty" -}}
+{{- if and (join "" .validationErrors) .context.Release.IsUpgrade }}{{ fail "refused" }}{{ end }}{{ end }}`,
+		"templates/secret.yaml": `{{ include "common.errors.upgrade.passwords.empty" (dict "context" . "validationErrors" (list "set pin")) }}
+{apiVersion: v1, kind: Secret, metadata: {name: a}, data: {password: "{{ .Values.pin | default (randAlphaNum 16) | b64enc }}"}}`,
+	})
+	w.run(installed)
+	password := w.password()
+	w.handToHelm(2, "deployed", nil)
+	w.run(second)
+	w.owner.Spec = `{"size": 2}`
+	w.run(third)
+	w.equal(w.password(), password)
+	w.owner.Spec = `{"pin": "hunter22"}`
+	w.run("4 install=false")
+	w.owner.Spec = ""
+	w.fails("a new value for the key password")
+}
+
+// Users have such records, so never write the file again.
+func TestARecordOfFormat1Continues(t *testing.T) {
+	stored, err := os.ReadFile("testdata/format-1.json")
+	w := newWorld(t, frozen)
+	w.equal(err, nil)
+	w.fake.Secrets[recordName], w.owner.Finalizers = configurator.JSON(stored).At("secret").JSON(), []string{"configurator.dev/test"}
+	w.equal(len(w.run(installed).Requests), 0)
+	want := configurator.JSON(stored).At("objects").JSON()
+	w.equal(configuratortest.JSON(w.objects), want)
+	w.owner.Spec = `{"size": 2}`
+	w.run(second)
+	w.equal(w.password(), want.At("Secret a", "content", "data", "password").Text())
+}
+
+var frozen = files{"templates/hook.yaml": `{apiVersion: v1, kind: ConfigMap, metadata: {name: hook, annotations: {helm.sh/hook: pre-install}},
+  data: {found: "{{ empty (lookup "v1" "Secret" "team" "a") }}"}}`}

@@ -40,8 +40,9 @@ func (r *run) render(next record.Record, isNew bool) (record.Record, error) {
 	}
 	r.hasRendered = true
 	var drawn generated.State
+	var guard passwordGuard
 	rendered, seen, err := env.Render(renderer, func(pass environment.Pass) (rendered manifest.Manifest, err error) {
-		rendered, drawn, err = generated.Render(r.readingAhead(next, pass), generated.Options{
+		rendered, drawn, err = generated.Render(r.readingAhead(next, guard.around(pass)), generated.Options{
 			State: next.Generated, Chart: r.chart.Digest, Now: r.now, NewRevision: isNew,
 			Live: r.recoverable(next), Unchanged: isNew && next.Event == set.Takeover,
 		})
@@ -51,6 +52,11 @@ func (r *run) render(next record.Record, isNew bool) (record.Record, error) {
 	r.redactor.AddObjects(rendered.Objects...)
 	if err == nil {
 		err = r.readFor(next, rendered.Objects)
+	}
+	if err == nil && releaseOf(r.owner, next).IsUpgrade {
+		before := r.live.ownedBy(r.owner)
+		maps.Copy(before, indexOf(next.Objects))
+		err = guard.check(rendered.Objects, before, drawn.Secrets())
 	}
 	next.Objects, next.Notes, next.Generated, next.Environment = rendered.Objects, r.redactor.Notes(rendered.Notes), drawn, seen
 	next.Secrets = hiddenByHost(next, r.owner, slices.Concat(drawn.Secrets(), r.values.Secrets))

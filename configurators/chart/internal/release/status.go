@@ -23,6 +23,11 @@ const (
 // maxRequeue keeps the wait for a certificate's expiry within the range of any timer.
 const maxRequeue = 20 * 24 * time.Hour
 
+const renewalRemedy = "change the annotation " + upgradeAnnotation + " to renew it. If status.certificatesExpire stays, the host " +
+	"did not issue it; provide a new one in the values, or switch the chart's feature off and on"
+
+const dueWarning = "a certificate is past two thirds of its life; " + renewalRemedy
+
 const uninstalledWarning = "`helm uninstall` has deleted the objects, and the host creates them again; to remove the release, delete this object"
 
 // status is the status of an owner. The host adds observedGeneration and its own conditions.
@@ -51,7 +56,7 @@ func (s status) hasFailed() bool {
 	return slices.Contains([]string{"Failed", "Retrying"}, s.condition("Ready").Reason)
 }
 
-func statusOf(owner *Owner, next record.Record, served kinds) status {
+func statusOf(owner *Owner, next record.Record, served kinds, now time.Time) status {
 	shown := status{Chart: next.Chart, Revision: next.Revision, Notes: next.Notes, CertificatesExpire: next.Generated.Expiry.UTC()}
 	warn := func(applies bool, text string) {
 		if applies {
@@ -69,6 +74,7 @@ func statusOf(owner *Owner, next record.Record, served kinds) status {
 		"delete them, or remove their annotation meta.helm.sh/release-name: "+listed(leftovers))
 	warn(next.Helm.Revision > 0, "Helm still lists this release, and `helm uninstall` would delete its objects; "+
 		"run `kubectl delete secret -n "+owner.Namespace+" -l "+helmSelector(owner.Name)+"`")
+	warn(!next.Generated.Renewal.IsZero() && now.After(next.Generated.Renewal), dueWarning)
 	warn(next.Helm.Uninstalled, uninstalledWarning)
 	return shown
 }
@@ -83,7 +89,7 @@ func obstacleOf(next record.Record, isSettled bool, now time.Time) obstacle {
 	case !isSettled:
 		return obstacle{reasonHooks, fmt.Sprintf("the hooks of revision %d have not finished", next.Revision)}
 	case !expiry.IsZero() && !now.Before(expiry):
-		return obstacle{reasonExpired, "a generated certificate has expired; to renew it, change the annotation " + upgradeAnnotation}
+		return obstacle{reasonExpired, "a certificate has expired; " + renewalRemedy}
 	}
 	return obstacle{}
 }

@@ -78,7 +78,7 @@ func mark(chart *v2.Chart, done map[*v2.Chart]bool) {
 	done[chart] = true
 	chart.Templates = slices.Clone(chart.Templates)
 	for i, file := range chart.Templates {
-		chart.Templates[i] = &common.File{Name: file.Name, Data: generated.Mark(path.Join(chart.ChartFullPath(), file.Name), file.Data)}
+		chart.Templates[i] = &common.File{Name: file.Name, Data: interceptGuard(generated.Mark(path.Join(chart.ChartFullPath(), file.Name), file.Data))}
 	}
 	for _, sub := range chart.Dependencies() {
 		if !done[sub] {
@@ -89,7 +89,7 @@ func mark(chart *v2.Chart, done map[*v2.Chart]bool) {
 
 // Render executes the templates. The functions replace those of Helm. An error may quote values.
 func (r *Renderer) Render(funcs template.FuncMap) (manifest.Manifest, error) {
-	all := template.FuncMap{"keys": sortedKeys, "values": sortedValues}
+	all := template.FuncMap{"keys": sortedKeys, "values": sortedValues, MissingPasswords: slices.Clone[[]string]}
 	maps.Copy(all, generated.IgnoreMarks())
 	maps.Copy(all, funcs)
 	release := r.options.Release
