@@ -2,6 +2,7 @@
 //!
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::fault::{Fault, Reaction};
@@ -167,7 +168,19 @@ impl SetRun<'_> {
         let had_members = !set.members.is_empty();
         let preparation = match hold.is_some() || policy == TerminationPolicy::DoNotTerminate {
             true => Preparation::Done,
-            false => self.pre_terminate(&mut set, object).await?,
+            false => {
+                let (mut redactor, secrets) =
+                    (self.redactor.clone(), &set.stored.pre_terminate.secrets);
+                Arc::make_mut(&mut redactor).learn_needles(secrets.iter());
+                if let Some(journal) = self.journal {
+                    journal.learn(|redactor| redactor.learn_needles(secrets.iter()));
+                }
+                let redacting = SetRun {
+                    redactor: &redactor,
+                    ..self
+                };
+                redacting.pre_terminate(&mut set, object).await?
+            }
         };
         let goal = Goal::Empty(policy, preparation.reason());
         let mut outcome = self.execute_actions(&mut set, inbox, goal, hold).await?;

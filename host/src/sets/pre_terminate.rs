@@ -2,7 +2,7 @@
 //!
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use configurator_core::desired::marks;
@@ -15,6 +15,7 @@ use configurator_core::plan::{
 use configurator_core::request::{OnError, Operation, Readiness, Request};
 use configurator_core::result::RequestResult;
 use configurator_core::run::Run;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::inventory::StoredInventory;
@@ -42,10 +43,21 @@ pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(2);
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PreTerminate {
     requests: Vec<Request>,
+    /// The secrets in the requests, which the run of a deletion may not know.
+    pub(super) secrets: BTreeSet<String>,
     /// The encrypted requests, as stored in the `ObjectSet`.
     sealed: String,
     /// The requests that have succeeded, by name.
     sent: BTreeMap<String, SentState>,
+}
+
+/// A stored request. Earlier releases ignore its secrets.
+#[derive(Serialize, Deserialize)]
+struct StoredRequest<R> {
+    #[serde(flatten)]
+    request: R,
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    secrets: BTreeSet<String>,
 }
 
 #[derive(Debug, Clone)]
@@ -93,10 +105,14 @@ impl PreTerminate {
         sealed: String,
         sent: Vec<SentRequest>,
     ) -> Option<Self> {
+        let mut secrets = BTreeSet::new();
         let requests = match sealed.as_str() {
             "" | LOST => Vec::new(),
             sealed => {
                 let opened = cipher(key).open(&purpose(owner), sealed)?;
+                // A document cannot be read from a flattened field.
+                let stored: Vec<StoredRequest<()>> = serde_json::from_slice(&opened).ok()?;
+                secrets.extend(stored.into_iter().flat_map(|stored| stored.secrets));
                 serde_json::from_slice(&opened).ok()?
             }
         };
@@ -110,6 +126,7 @@ impl PreTerminate {
         });
         Some(Self {
             requests,
+            secrets,
             sealed,
             sent: sent.collect(),
         })
@@ -119,8 +136,20 @@ impl PreTerminate {
     ///
     /// # Errors
     /// Fails if encrypting the requests fails.
-    fn replace(&mut self, key: &StateKey, owner: &str, requests: &[Request]) -> Result<(), Fault> {
-        let text = text_of(requests);
+    fn replace(
+        &mut self,
+        key: &StateKey,
+        owner: &str,
+        requests: &[Request],
+        secrets: BTreeSet<String>,
+    ) -> Result<(), Fault> {
+        let mut unstored = secrets.clone();
+        let stored = requests.iter().map(|request| StoredRequest {
+            request,
+            secrets: std::mem::take(&mut unstored),
+        });
+        let text = serde_json::to_string(&Vec::from_iter(stored))
+            .map_err(|error| invalid(error.to_string()))?;
         let sealed = match requests {
             [] => String::new(),
             _ => cipher(key)
@@ -129,6 +158,7 @@ impl PreTerminate {
         };
         *self = Self {
             requests: requests.to_vec(),
+            secrets,
             sealed,
             sent: BTreeMap::new(),
         };
@@ -193,7 +223,7 @@ pub(super) fn check(run: &Run, redactor: &Redactor, requests: &[Request]) -> Res
             ..fault
         };
         let text = text_of(std::slice::from_ref(request));
-        if redactor.text(Reach::Data, &text, "") != text {
+        if !is_step(request) && redactor.text(Reach::Data, &text, "") != text {
             return Err(with_name(invalid(
                 "it contains a secret, but the host stores such requests; pass a reference to the secret instead".to_owned(),
             )));
@@ -233,7 +263,8 @@ impl SetRun<'_> {
         }
         let key = self.sets.key.get().await?;
         let origin = self.sets.inventories.origins.of(&owner.uid);
-        pre_terminate.replace(key, &origin.uid, requests)?;
+        let secrets = self.redactor.needles_in(&text_of(requests));
+        pre_terminate.replace(key, &origin.uid, requests, secrets)?;
         self.save(set).await
     }
 
@@ -286,10 +317,7 @@ impl SetRun<'_> {
                 let has_succeeded = match &result.error {
                     None => true,
                     // The step can never run, and would hold up the deletion of the namespace.
-                    Some(fault)
-                        if (is_transient(&step.request.name) || is_last(&step.request.name))
-                            && is_namespace_ending(fault) =>
-                    {
+                    Some(fault) if is_step(&step.request) && is_namespace_ending(fault) => {
                         tracing::warn!(request = %self.redactor.display(&step.request.name), "the host skips a request of `pre-terminate`, because its namespace is being deleted");
                         has_skipped = true;
                         true
@@ -390,6 +418,12 @@ impl SetRun<'_> {
     }
 }
 
+/// Returns whether a request creates or deletes the object of a step, like a transient entry.
+fn is_step(request: &Request) -> bool {
+    matches!(request.operation, Operation::Kubernetes(_))
+        && (is_transient(&request.name) || is_last(&request.name))
+}
+
 /// Returns whether a request waits until the members are gone.
 fn is_last(name: &str) -> bool {
     name.starts_with("last#")
@@ -470,7 +504,12 @@ mod tests {
         let (key, other) = (StateKey::new([1; 32]), StateKey::new([2; 32]));
         let mut stored = PreTerminate::default();
         stored
-            .replace(&key, "uid", &[request("drain"), request("leave")])
+            .replace(
+                &key,
+                "uid",
+                &[request("drain"), request("leave")],
+                ["hunter22".to_owned()].into(),
+            )
             .unwrap();
         let is_ready = true;
         let object = String::new();
@@ -481,6 +520,7 @@ mod tests {
         assert!(!sealed.contains("drain"));
         let open = |key, owner| PreTerminate::open(key, owner, sealed.clone(), sent.clone());
         let opened = open(&key, "uid").unwrap();
+        assert_eq!(opened.secrets, stored.secrets);
         assert_eq!(opened.requests, stored.requests);
         assert_eq!(opened.next(true), [request("leave")]);
         assert!(open(&key, "another").is_none());

@@ -2,6 +2,7 @@
 
 use configurator_core::desired::replacement::Rehearsal;
 use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::graph::member::MemberKey;
 
 use crate::cluster::faults::is_immutable;
 use crate::cluster::race::Race;
@@ -53,8 +54,24 @@ impl Refusal {
     }
 
     /// Returns the server's cause and the option that resolves it. `message` must be redacted. `is_member` is false at an adoption.
-    pub(super) fn explain(self, namespace: &str, message: &str, is_member: bool) -> String {
-        let advice = match (self, is_member) {
+    pub(super) fn explain(
+        self,
+        key: &MemberKey,
+        message: &str,
+        is_member: bool,
+        is_chart: bool,
+    ) -> String {
+        let rule = |purpose: &str, option: &str| {
+            let (kind, name) = (key.group_kind().1, key.name());
+            format!(
+                "; to {purpose}, add {{match: {{kind: {kind}, name: {name}}}, {option}}} to the Configurator's parameter rules"
+            )
+        };
+        let advice: &str = match (self, is_member) {
+            (Self::FieldConflict, _) if is_chart => &rule("take the field", "onConflict: Force"),
+            (Self::Immutable, true) if is_chart => {
+                &rule("replace the object", "onImmutable: Recreate")
+            }
             (Self::FieldConflict, true) => {
                 "; to take a field that the set never owned, set `on-conflict` to `force`, or else list it in `ignored-paths`"
             }
@@ -70,8 +87,8 @@ impl Refusal {
             (Self::Escalation, _) => {
                 return format!(
                     "it grants permissions that the Configurator's account lacks; to allow that, add {} to spec.capabilities.kubernetes, and apply the output of `configurator rbac`: {}",
-                    delegation::rule_for(namespace),
-                    Self::Other.explain(namespace, message, is_member)
+                    delegation::rule_for(key.namespace()),
+                    Self::Other.explain(key, message, is_member, is_chart)
                 );
             }
             (Self::Invalid | Self::Other, _) => "",
@@ -159,6 +176,22 @@ fn exceeds_only_counts(message: &str) -> bool {
 mod tests {
     use super::*;
 
+    fn key() -> MemberKey {
+        let [group, kind, namespace, name] = ["batch", "Job", "shop", "a"].map(str::to_owned);
+        MemberKey::Kubernetes {
+            group,
+            kind,
+            namespace,
+            name,
+        }
+    }
+
+    #[test]
+    fn the_remedy_for_a_chart_is_a_rule() {
+        let text = Refusal::Immutable.explain(&key(), "", true, true);
+        assert!(text.contains("{match: {kind: Job, name: a}, onImmutable: Recreate}"));
+    }
+
     #[test]
     fn an_explanation_keeps_the_field_the_cause_and_the_option() {
         let long = "ä".repeat(2000);
@@ -168,9 +201,10 @@ mod tests {
             format!("{{{long}"),
         ] {
             let text = Refusal::Immutable.explain(
-                "",
+                &key(),
                 &format!("spec.template: Invalid value: {value}: field is immutable"),
                 true,
+                false,
             );
             assert!(
                 text.starts_with("spec.template: ")
@@ -184,14 +218,14 @@ mod tests {
             );
         }
         let short = "spec.replicas: Invalid value: -1: must be positive";
-        assert_eq!(Refusal::Invalid.explain("", short, true), short);
+        assert_eq!(Refusal::Invalid.explain(&key(), short, true, false), short);
     }
 
     #[test]
     fn a_refused_escalation_shows_the_rule_to_add() {
         let message = r#"user "a" is attempting to grant RBAC permissions not currently held"#;
         let fault = Fault::new(FaultKind::ResourcePermission, message).with_status(403);
-        let text = Refusal::of(&fault).explain("shop", message, false);
+        let text = Refusal::of(&fault).explain(&key(), message, false, false);
         assert!(
             text.contains(r#"[bind, escalate], namespaces: ["shop"]"#) && text.ends_with(message),
             "{text}"

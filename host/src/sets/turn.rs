@@ -357,6 +357,11 @@ impl SetRun<'_> {
             // A retrying member would delay the promotion that it waits for.
             set.attempts.remove(key);
         }
+        let module = self
+            .run
+            .module()
+            .get::<configurator_guest::module::Module>();
+        let is_chart = module.is_some_and(|module| module.chart().is_some());
         Rejection {
             kind: match verdict.decision {
                 _ if refusal == Refusal::Immutable => RejectionKind::Immutable,
@@ -366,9 +371,10 @@ impl SetRun<'_> {
                 Decision::Fail => RejectionKind::Permanent,
             },
             message: refusal.explain(
-                key.namespace(),
+                key,
                 &self.redactor.redact(&verdict.failure.fault.message),
                 is_member,
+                is_chart,
             ),
         }
     }

@@ -1,6 +1,8 @@
 package set
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -46,7 +48,7 @@ func tidy(value any, field string, o *object) any {
 	case map[string]any:
 		fields := make(map[string]any, len(value))
 		for name, item := range value {
-			if item != nil {
+			if item != nil && !o.isPlaceholderCA(name, item) {
 				fields[name] = tidy(item, name, o)
 			} else if holdsStrings(field, o) {
 				fields[name] = ""
@@ -78,6 +80,27 @@ func holdsStrings(field string, o *object) bool {
 		return !o.isCustom() && !o.isDefinition()
 	}
 	return field == "selector" && o.is("", "Service")
+}
+
+// checkPorts refuses two different ports with one number and protocol. Neither can go, because other objects may refer to its name.
+func (o *object) checkPorts() error {
+	containers, _ := o.At("spec", "template", "spec", "containers").([]any)
+	for _, item := range containers {
+		container, _ := item.(map[string]any)
+		ports, _ := container["ports"].([]any)
+		seen := map[string]string{}
+		for _, item := range ports {
+			port, _ := item.(map[string]any)
+			protocol, _ := port["protocol"].(string)
+			key := fmt.Sprint(port["containerPort"], "/", cmp.Or(protocol, "TCP"))
+			if other := seen[key]; other != "" && other != digest(port) && o.isWorkload() {
+				return fmt.Errorf("%s: the container %v of the %s declares the port %s twice, which server-side apply refuses; change or remove one",
+					o.Source, container["name"], o.ID, key)
+			}
+			seen[key] = digest(port)
+		}
+	}
+	return nil
 }
 
 // withoutDuplicates drops repeated items. Of the variables with one name, the last wins, as in a container.

@@ -132,7 +132,7 @@ func (e *entries) leaveReplicasToAutoscalers() {
 
 // options returns an entry without a name and content.
 func (r *release) options(o *object) configurator.DesiredEntry {
-	var entry configurator.DesiredEntry
+	entry := configurator.DesiredEntry{IgnoredPaths: slices.Clone(o.placeholders)}
 	switch {
 	case o.isDefinition():
 	case o.isHook() || o.isPassive() || o.intercepts():

@@ -26,6 +26,8 @@ type object struct {
 	manifest.Object
 	// events omits tests and skipped events.
 	events []string
+	// placeholders has the paths of the fields that others fill in.
+	placeholders []string
 	// needs has the objects that rules name in dependsOn.
 	needs []*object
 	// An early object does not wait for hooks, and hooks do not wait for a late one.

@@ -23,6 +23,8 @@ type Progress struct {
 	Current attempt `json:"current,omitzero"`
 	// Inherited is a task of the installation that an earlier revision has started.
 	Inherited attempt `json:"inherited,omitzero"`
+	// Filled has the keys of Secrets to which the release has given a value.
+	Filled map[string]bool `json:"filled,omitempty"`
 	// Claimed has the objects that the set may adopt.
 	Claimed map[string]bool `json:"claimed,omitempty"`
 }

@@ -36,6 +36,9 @@ func read(in Input) (*release, error) {
 		case o.is("", "Namespace") && o.ID.Name == in.Namespace:
 			r.warn("ObjectSkipped", "%s in %s is skipped, because a release cannot own its namespace", o.ID, o.Source)
 		case !o.isHook():
+			if err := o.checkPorts(); err != nil {
+				return r, err
+			}
 			ordinary[o.ID] = o
 			r.ordinary = append(r.ordinary, o)
 		case o.isOnlyForRollbacks():

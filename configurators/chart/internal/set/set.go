@@ -100,6 +100,7 @@ func Build(in Input) (Result, error) {
 		return Result{}, err
 	}
 	release.advance(&progress)
+	release.leavePlaceholders(&progress)
 	release.linkNeeds(progress)
 	nodes, requests := release.nodes(progress)
 	set := arrange(nodes)

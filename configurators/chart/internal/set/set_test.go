@@ -180,6 +180,7 @@ func TestDeletionHooksRunInOrderAndCleanUp(t *testing.T) {
 func TestBadInputIsRefusedByName(t *testing.T) {
 	newHost(t, `[Thing a: {hook: pre-delete}]`).refuses("does not serve the kind of the pre-delete hook Thing.example.org apps/a")
 	newHost(t, `[Job a: {}, Job a: {hook: pre-install}]`).refuses("Job.batch apps/a is a hook in")
+	newHost(t, `[Job a: {pod: {containers: [ports: [{containerPort: 80}, {containerPort: 80, name: b}]]}}]`).refuses("port 80/TCP twice")
 	h := newHost(t, `[Job a: {hook: post-rollback}]`)
 	h.equal(Unsupported(h.in.Objects), []string{postRollback})
 	for _, item := range []string{postRollback, "a", "templates/a.yaml"} {
@@ -202,6 +203,19 @@ func TestObjectsTakeTheFormThatAnApplyAccepts(t *testing.T) {
 	h.equal(h.objectOf(entries[0]).At("spec"), decode[any](t, `{replicas: 1, labels: {a: ""}, args: [""], env: [{name: A, value: z}, {name: B}]}`))
 	h.equal(entries[0].IgnoredPaths, []string{".spec.replicas"})
 	h.equal(len(h.objectOf(entries[2]).ID.Name), len("seed-12345"))
+}
+
+func TestPlaceholdersAreLeftToOthers(t *testing.T) {
+	h := newHost(t, `
+- Secret a: {data: {token: null}}
+- Secret b: {stringData: {tls.crt: "", tls.key: k, password: ""}}
+- ValidatingWebhookConfiguration v: {webhooks: [caBundle: XG4=, caBundle: LS0tLS1CRUdJTg==]}`)
+	for range 3 {
+		entries := h.upgrade().build().Set.Entries
+		h.equal(append(entries[0].IgnoredPaths, entries[1].IgnoredPaths...), []string{".data['token']", ".data['tls.crt']"})
+		h.equal(h.objectOf(entries[2]).At("webhooks"), decode[any](t, "[{}, caBundle: LS0tLS1CRUdJTg==]"))
+		child(h.in.Objects[1].Content, "stringData")["tls.key"] = ""
+	}
 }
 
 func TestTheSetGrowsLinearly(t *testing.T) {
