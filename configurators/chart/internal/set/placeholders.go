@@ -9,7 +9,7 @@ import (
 )
 
 // leavePlaceholders finds the keys that a Secret declares for a hook or a controller to fill in, and that drift repair would empty again.
-// They are the empty keys for certificates, or all keys if all are empty. A key that the release has ever filled stays its own.
+// They are the empty keys for certificates, or all keys if all are empty. A key never counts once a revision has given it a value.
 func (r *release) leavePlaceholders(p *Progress) {
 	filled := map[string]bool{}
 	for _, o := range slices.Concat(r.ordinary, r.hooks) {
@@ -32,7 +32,9 @@ func (r *release) leavePlaceholders(p *Progress) {
 			}
 		}
 	}
-	p.Filled = filled
+	if r.Progress.Revision != r.Revision {
+		p.Filled = filled
+	}
 }
 
 // isPlaceholderCA reports whether a field is a caBundle that holds no certificate, or that cert-manager replaces.
