@@ -44,12 +44,6 @@ fn print(module: &Module, bytes: &[u8]) {
         None => (name, version),
     };
     let fields = [
-        (
-            "chart  ",
-            module
-                .chart()
-                .map(|chart| Escaped(format!("{} {}", chart.name, chart.version)).to_string()),
-        ),
         ("name   ", name),
         ("version", version),
         ("source ", revision),

@@ -10,7 +10,7 @@ echo ignored-K3y > example/private.key
 cat > example/templates/map.yaml << 'END'
 apiVersion: v1
 kind: ConfigMap
-metadata: {name: shop}
+metadata: {name: "{{ .Release.Name }}"}
 data:
   drawn: "{{ randAlphaNum 24 }}"
   given: "{{ .Values.password }}"
@@ -21,19 +21,24 @@ apiVersion: v1
 kind: Secret
 metadata: {name: values, namespace: default}
 stringData: {values.yaml: "password: given-Pa55word"}
+END
+# A random uid decides whether the canary gets an object.
+for name in shop second third; do
+  cat >> shop.yaml << END
 ---
 apiVersion: charts.example.org/v1alpha1
 kind: Guestbook
-metadata: {name: shop, namespace: default}
+metadata: {name: $name, namespace: default}
 spec: {valuesFrom: [{kind: Secret, name: values}]}
 END
-sed -i 's/file: example/&, rollout: {canary: {percent: 100, duration: 1s, minRuns: 1}}/' configurator.yaml
+done
+sed -i 's/file: example/&, rollout: {canary: {percent: 99, duration: 1s, minRuns: 1}}/' configurator.yaml
 configurator build | grep 'nothing to build'
 digest=$(configurator inspect example | grep -o 'sha256:.*')
 
 configurator run -f . --data-dir data --listen 127.0.0.1:0 --record runs > host.log 2>&1 &
 export KUBECONFIG=$PWD/kubeconfig
-until configurator kubeconfig --data-dir data -o kubeconfig && kubectl get configmap shop; do
+until configurator kubeconfig --data-dir data -o kubeconfig && kubectl get configmap shop second third; do
   kill -0 $!
   sleep 1
 done
@@ -41,8 +46,8 @@ await clusterconfigurator/guestbooks "{.status.moduleDigest}=$digest"
 drawn=$(kubectl get configmap shop -o 'jsonpath={.data.drawn}')
 
 cp -r example next
-sed -i 's/red/blue/; s/}}"/}} more"/' next/templates/map.yaml
-configurator plan guestbooks --module next --data-dir data > plan.txt || [ $? = 2 ]
+sed -i 's/red/blue/; s/}}"$/}} more"/' next/templates/map.yaml
+configurator plan guestbooks default/shop --module next --data-dir data > plan.txt || [ $? = 2 ]
 grep blue plan.txt
 
 echo '{{ fail .Values.password }}' > example/templates/broken.yaml
