@@ -45,6 +45,7 @@ func TestCertificatesStayConsistent(t *testing.T) {
 			r.changes("new calls", one, r.upgrade(chart(t, files{"t.yaml": calls + text}), a))
 			two := r.verify(r.upgrade(c, b), "b")
 			r.changes("new name", one, two, "s/crt")
+			r.equal(len(r.state.Replaced), 0)
 			r.now = r.now.Add(58 * day)
 			r.changes("before two thirds", two, r.upgrade(c, b))
 			r.changes("after two thirds", two, r.verify(r.upgrade(c, b), "b"), "s/crt")
@@ -69,6 +70,17 @@ func TestRenewalReachesACertificateThatTheChartLooksUp(t *testing.T) {
 	two := r.verify(r.upgrade(c, a), "a")
 	r.equal(two["s/crt"] != one["s/crt"], true)
 	r.equal(r.upgrade(c, a)["s/crt"], two["s/crt"])
+}
+
+func TestProvidedCertificateHidesNoExpiry(t *testing.T) {
+	generate := func(days string) string {
+		return secret("s", `tls.crt: {{ (genCAWithKey "ca" `+days+` (genPrivateKey "ecdsa")).Cert | quote }}`)
+	}
+	r := newRelease(t)
+	sample := r.helm(chart(t, files{"s.yaml": generate("1")}), nil)["s/tls.crt"]
+	r.upgrade(chart(t, files{"s.yaml": generate("90") + secret("t", "tls.crt: {{ quote .Values.sample }}")}), values{"sample": sample})
+	r.equal(r.state.Expiry.Unix(), r.now.Add(90*day).Unix())
+	r.equal(r.now.Sub(r.state.ProvidedRenewal).Round(time.Hour), 9*time.Hour)
 }
 
 func TestDiscardedCertificateNeedsNoRSA(t *testing.T) {

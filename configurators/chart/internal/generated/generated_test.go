@@ -53,6 +53,7 @@ func TestEachFieldKeepsItsSecret(t *testing.T) {
 				r.equal(r.renders, 1)
 				two := r.upgrade(v2, nil)
 				r.changes("new chart", one, two, "s/new", "s/gone")
+				r.equal(slices.Equal(r.state.Replaced, []string{"the key new of Secret default/s"}), expression != `encryptAES "key" "text"`)
 				r.equal(len(slices.Compact(slices.Sorted(slices.Values([]string{two["s/a"], two["s/b"], two["s/new"], one["s/gone"]})))), 4)
 				r.changes("rollback", one, r.upgrade(v1, nil))
 			})
@@ -78,6 +79,7 @@ func TestSecretsFollowEditsAndMoves(t *testing.T) {
 		"into a file":    {secret("s", "db-password: <A>", "cachePassword: <B>"), file("api_password=<N>", "cache_password=<B>", "db_password=<A>"), false},
 		"into a url":     {secret("s", "password: <A>", "token: <B>"), secret("s", "salt: <N>", "token: <B>", "url: pg://u:<A>@db"), false},
 		"renamed object": {secret("db", "pw: <A>") + secret("mq", "pw: <B>"), secret("api-auth", "pw: <N>") + secret("mq-auth", "pw: <B>") + secret("db-auth", "pw: <A>"), false},
+		"same call site": {secret("s", "access: <A>", "secret: <B>"), secret("s", "user: <A>", "password: <B>"), false},
 		"renamed key":    {secret("s", "password: <A>", "token: <B>"), secret("s", "salt: <N>", "api-token: <B>", "db-password: <A>"), false},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 
 func lifetime(cert *x509.Certificate) time.Duration { return cert.NotAfter.Sub(cert.NotBefore) }
 
-func due(cert *x509.Certificate, now time.Time) bool {
-	return now.After(cert.NotAfter.Add(-lifetime(cert) / 3))
-}
+func dueAt(cert *x509.Certificate) time.Time { return cert.NotAfter.Add(-lifetime(cert) / 3) }
+
+func due(cert *x509.Certificate, now time.Time) bool { return now.After(dueAt(cert)) }
 
 // renew extends the certificates that are due, also those that the chart now looks up. Names and keys
 // stay, so Pods with the old and the new certificates trust each other during the rollout.
@@ -37,23 +37,27 @@ func renew(stored []draw, now time.Time) ([]draw, error) {
 	return draws, nil
 }
 
-// expiry returns the earliest expiry among the drawn certificates that the objects show, and those of TLS Secrets.
-func (p *pass) expiry(draws []draw) (earliest, renewal time.Time) {
-	var certs []string
-	for _, d := range draws {
-		if c := p.bySite[d.Site]; d.Site.Kind.certificate() && !d.Draft && (p.shows(&d) || c != nil && c.Value == d.Value && c.traced()) {
-			certs = append(certs, d.Value)
+// dateCertificates sets the times of a state from the certificates that the objects show.
+func (p *pass) dateCertificates(state *State) {
+	lower := func(earliest *time.Time, at time.Time) {
+		if earliest.IsZero() || at.Before(*earliest) {
+			*earliest = at
+		}
+	}
+	drawn := map[string]bool{}
+	for _, d := range state.Draws {
+		c, cert := p.bySite[d.Site], parseCertificate(d.Value)
+		if cert != nil && !d.Draft && (p.shows(&d) || c != nil && c.Value == d.Value && c.traced()) {
+			drawn[d.Value] = true
+			lower(&state.Expiry, cert.NotAfter)
+			lower(&state.Renewal, dueAt(cert))
 		}
 	}
 	for _, object := range p.manifest.Objects {
-		if isSecret(object.ID) {
-			certs = append(certs, first(blocksIn(object.Text("stringData", "tls.crt")+expand(object.Text("data", "tls.crt")), false), 1)...)
+		for _, text := range first(blocksIn(object.Text("stringData", "tls.crt")+expand(object.Text("data", "tls.crt")), false), 1) {
+			if cert := parseCertificate(text); cert != nil && isSecret(object.ID) && !drawn[text] {
+				lower(&state.ProvidedRenewal, dueAt(cert))
+			}
 		}
 	}
-	for _, text := range certs {
-		if cert := parseCertificate(text); cert != nil && (earliest.IsZero() || cert.NotAfter.Before(earliest)) {
-			earliest, renewal = cert.NotAfter, cert.NotAfter.Add(-lifetime(cert)/3)
-		}
-	}
-	return earliest, renewal
 }

@@ -1,10 +1,13 @@
 package generated
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"configurator.dev/chart/internal/manifest"
@@ -24,10 +27,14 @@ type State struct {
 	// Draws has the draws of the last render in the order of their calls, and then older ones.
 	Draws []draw `json:"draws,omitempty"`
 	Pins  []pin  `json:"pins,omitempty"`
-	// Expiry is the earliest expiry among the release's certificates, or zero.
+	// Expiry is the earliest expiry among the generated certificates, or zero.
 	Expiry time.Time `json:"expiry,omitzero"`
-	// Renewal is the time after which that certificate is due.
+	// Renewal is the time after which one of them is due.
 	Renewal time.Time `json:"renewal,omitzero"`
+	// ProvidedRenewal is that time for the other certificates of TLS Secrets, which no revision renews.
+	ProvidedRenewal time.Time `json:"providedRenewal,omitzero"`
+	// Replaced names the keys of Secrets in which this revision has exchanged a generated secret for a new one.
+	Replaced []string `json:"replaced,omitempty"`
 }
 
 // Secrets returns the generated values that no message may show.
@@ -189,8 +196,45 @@ func (p *pass) result(pins []pin, others []draw) (manifest.Manifest, State, erro
 	}
 	state.Draws = append(state.Draws, others...)
 	p.applyPins(state)
-	state.Expiry, state.Renewal = p.expiry(state.Draws)
+	p.dateCertificates(&state)
+	if state.Replaced = replaced(p.run.State, state); !p.run.NewRevision {
+		state.Replaced = union(p.run.State.Replaced, state.Replaced)
+	}
 	return p.manifest, state, nil
+}
+
+// replaced names the keys of Secrets that have gained a new draw, and have lost one that now lands nowhere.
+// The matching relies on heuristics, so that may be a lost password.
+func replaced(before, after State) (keys []string) {
+	// A new chart may also have renamed the key.
+	scope := func(at place) fieldID {
+		if before.Chart != after.Chart {
+			at.Path = path.Dir(at.Path)
+		}
+		return at.fieldID
+	}
+	// The secret of a certificate is its key.
+	secret := func(d draw) string { return cmp.Or(d.Key, d.Pinned, d.Value) }
+	known, landed, lost := map[string]bool{}, map[string]bool{}, map[fieldID]bool{}
+	for _, d := range after.Draws {
+		landed[secret(d)] = landed[secret(d)] || len(d.Places) > 0
+	}
+	for _, d := range before.Draws {
+		known[secret(d)] = true
+		for _, at := range d.Places {
+			if !landed[secret(d)] && !slices.Contains([]kind{kindTime, kindHash, kindCipher}, d.Site.Kind) {
+				lost[scope(at)] = isSecret(at.Object) && at.inData()
+			}
+		}
+	}
+	for _, d := range after.Draws {
+		for _, at := range d.Places {
+			if lost[scope(at)] && !known[secret(d)] && d.Site.Kind != kindHash && d.Site.Kind != kindCipher {
+				keys = union(keys, []string{fmt.Sprintf("the key %.253s of %.400s", path.Base(at.Path), strings.ReplaceAll(at.Object.String(), masked, "*"))})
+			}
+		}
+	}
+	return keys
 }
 
 func first[T any](items []T, count int) []T {

@@ -44,14 +44,15 @@ func (r *run) deliver(next record.Record) error {
 	if err := r.createShared(next.Shared); err != nil {
 		return err
 	}
-	for _, at := range []time.Time{next.Generated.Expiry, next.Generated.Renewal} {
-		if !r.now.After(at) {
-			r.output.End(configurator.Again{After: min(at.Sub(r.now), maxRequeue) + time.Second})
-		}
+	if ahead := slices.DeleteFunc([]time.Time{next.Generated.Expiry, next.Generated.Renewal, next.Generated.ProvidedRenewal}, r.now.After); len(ahead) > 0 {
+		r.output.End(configurator.Again{After: min(slices.MinFunc(ahead, time.Time.Compare).Sub(r.now), maxRequeue) + time.Second})
 	}
 	shown := statusOf(r.owner, next, r.live.kinds, r.now)
-	if slices.Contains(shown.Warnings, dueWarning) && !slices.Contains(r.owner.Status.Warnings, dueWarning) {
-		r.output.Event(configurator.EventWarning, "CertificateDue", dueWarning)
+	reasons := map[string]string{dueWarning: "CertificateDue", providedWarning: "CertificateDue", replacedWarning(next): "GeneratedValueReplaced"}
+	for _, warning := range shown.Warnings {
+		if reasons[warning] != "" && !slices.Contains(r.owner.Status.Warnings, warning) {
+			r.output.Event(configurator.EventWarning, reasons[warning], warning)
+		}
 	}
 	return r.report(shown, obstacleOf(next, built.Settled, r.now))
 }

@@ -23,8 +23,10 @@ const (
 // maxRequeue keeps the wait for a certificate's expiry within the range of any timer.
 const maxRequeue = 20 * 24 * time.Hour
 
-const renewalRemedy = "change the annotation " + upgradeAnnotation + " to renew it. If status.certificatesExpire stays, the host " +
-	"did not issue it; provide a new one in the values, or switch the chart's feature off and on"
+const renewalRemedy = "change the annotation " + upgradeAnnotation + " to renew it"
+
+const providedWarning = "a Secret's tls.crt that the host did not issue has expired or is past two thirds of its life; " +
+	"provide a new one in the values, or switch the chart's feature off and on if Helm generated it"
 
 const dueWarning = "a certificate is past two thirds of its life; " + renewalRemedy
 
@@ -75,8 +77,15 @@ func statusOf(owner *Owner, next record.Record, served kinds, now time.Time) sta
 	warn(next.Helm.Revision > 0, "Helm still lists this release, and `helm uninstall` would delete its objects; "+
 		"run `kubectl delete secret -n "+owner.Namespace+" -l "+helmSelector(owner.Name)+"`")
 	warn(!next.Generated.Renewal.IsZero() && now.After(next.Generated.Renewal), dueWarning)
+	warn(!next.Generated.ProvidedRenewal.IsZero() && now.After(next.Generated.ProvidedRenewal), providedWarning)
+	warn(len(next.Generated.Replaced) > 0, replacedWarning(next))
 	warn(next.Helm.Uninstalled, uninstalledWarning)
 	return shown
+}
+
+func replacedWarning(next record.Record) string {
+	return fmt.Sprintf("revision %d has replaced a generated value in %s; if you need the old one, return to the previous chart and values",
+		next.Revision, listed(next.Generated.Replaced))
 }
 
 // obstacle is the content of the gate. It is empty if only the set decides.
