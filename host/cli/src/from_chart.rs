@@ -118,12 +118,12 @@ pub fn new(
         version,
         ..
     } = &operator.report;
-    outln!(
-        "\n{GOOD}✓{GOOD:#} {NAME}{name}{NAME:#}, an operator for the chart {chart} {version}. Next steps:\n"
+    out!(
+        "\n{GOOD}✓{GOOD:#} {NAME}{name}{NAME:#}, an operator for the chart {chart} {version}. Next steps:\n\n"
     );
     outln!("  cd {}", crate::build::shell_word(&folder));
     steps::OFFLINE.lines().for_each(|line| outln!("  {line}"));
-    outln!("\nIn a cluster that has a host in the namespace configurator:\n");
+    out!("\nIn a cluster that has a host in the namespace configurator:\n\n");
     operator
         .cluster_steps()
         .lines()

@@ -3,8 +3,10 @@ package inspect
 import (
 	"encoding/json"
 	"math/big"
+	"regexp/syntax"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
@@ -148,13 +150,35 @@ func addScalarRules(result node, kind string, part *jsonschema.Schema) {
 	case "string":
 		addCount(result, "minLength", part.MinLength)
 		addCount(result, "maxLength", part.MaxLength)
-		if part.Pattern != nil {
+		if part.Pattern != nil && isSmall(part.Pattern.String()) {
 			result["pattern"] = part.Pattern.String()
 		}
 	case "integer", "number":
 		addBound(result, "minimum", part.ExclusiveMinimum, part.Minimum)
 		addBound(result, "maximum", part.ExclusiveMaximum, part.Maximum)
 	}
+}
+
+// isSmall reports whether the embedded API compiles a pattern. Its limit counts states, and a range beyond ASCII needs many of them.
+func isSmall(pattern string) bool {
+	const maxStates, statesPerWideBound = 4000, 10
+	parsed, err := syntax.Parse(pattern, syntax.Perl)
+	if err != nil {
+		return false
+	}
+	program, err := syntax.Compile(parsed.Simplify())
+	if err != nil {
+		return false
+	}
+	states := len(program.Inst)
+	for _, instruction := range program.Inst {
+		for _, bound := range instruction.Rune {
+			if bound > unicode.MaxASCII {
+				states += statesPerWideBound
+			}
+		}
+	}
+	return states <= maxStates
 }
 
 func addCount(result node, name string, count *int) {

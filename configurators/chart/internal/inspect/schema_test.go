@@ -28,6 +28,7 @@ func TestTheSchemaRefusesNothingThatHelmAccepts(t *testing.T) {
 	for _, c := range [][2]string{
 		{`true`, `{?,*}`},
 		{`{"type":"string","default":"a","format":"uri","pattern":"^a","minLength":1}`, `{minLength:1,?,pattern:^a,type:string}`},
+		{`{"type":"string","pattern":"^\\pL{1,253}$"}`, `{?,type:string}`},
 		{`{"enum":["a",null]}`, `{allOf:[{enum:[a]}],?,type:string}`},
 		{`{"enum":["a",true]}`, `{?,*}`},
 		{`{"type":"integer","minimum":1,"exclusiveMaximum":1.5,"multipleOf":0.1}`, `{minimum:1,?,type:integer}`},

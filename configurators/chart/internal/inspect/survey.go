@@ -97,6 +97,7 @@ func (s *survey) render(values map[string]any, apis render.APIs, revision int, l
 		return nil, nil, err
 	}
 	funcs := withoutCryptography()
+	funcs[render.MissingPasswords] = func([]string) []string { return nil }
 	funcs["now"] = func() time.Time { return time.Unix(int64(revision)*1e9, 0) }
 	funcs["lookup"] = func(apiVersion, kind, namespace, name string) node {
 		query := lookup{apiVersion, kind, namespace, name}

@@ -70,7 +70,7 @@ pub(super) fn inspect(
         no_log(),
     );
     let output = call.result.map_err(|fault| match fault {
-        CallFault::Handler(error) => anyhow!("the chart does not render: {error}\nIf it needs other values, pass them with --values FILE."),
+        CallFault::Handler(error) => anyhow!("the chart does not render: {error}\nIf it needs other values, pass them with --values FILE. This command uses no cluster, so `lookup` finds only the chart's own objects."),
         fault => anyhow!("the chart does not render: {fault}"),
     })?;
     let (_, report) = output
