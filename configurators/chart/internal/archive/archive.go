@@ -5,6 +5,7 @@
 package archive
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -20,6 +21,8 @@ type Chart struct {
 	Name       string `json:"name"`
 	Version    string `json:"version"`
 	AppVersion string `json:"appVersion"`
+	// Packed covers the bytes of the archive, so it changes exactly when the host sees a new module.
+	Packed string `json:"packed"`
 
 	body string
 }
@@ -33,7 +36,8 @@ func Compile(archive []byte) (program string, err error) {
 	if err := check(chart); err != nil {
 		return "", err
 	}
-	head, err := json.Marshal(Chart{Digest: digest, Name: chart.Name(), Version: chart.Metadata.Version, AppVersion: chart.AppVersion()})
+	packed := fmt.Sprintf("%x", sha256.Sum256(archive))
+	head, err := json.Marshal(Chart{Packed: packed, Digest: digest, Name: chart.Name(), Version: chart.Metadata.Version, AppVersion: chart.AppVersion()})
 	if err != nil {
 		return "", err
 	}

@@ -56,6 +56,9 @@ func (r *run) takeOver(theirs helmRelease) (next record.Record, err error) {
 	if fields := changedFields(next.Objects, indexOf(theirs.objects), r.live.ownedBy(r.owner)); len(fields) > 0 {
 		return next, r.refuseAdoption("differs from the rendered chart in "+listed(fields), "upgrade it with Helm")
 	}
+	if fields := editedFields(next.Objects, r.live.ownedBy(r.owner)); len(fields) > 0 {
+		return next, r.refuseAdoption("was edited in "+listed(fields), "put the edits into its values with `helm upgrade`")
+	}
 	return next, nil
 }
 

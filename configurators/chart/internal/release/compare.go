@@ -44,6 +44,22 @@ func changedFields(objects []manifest.Object, applied, owned index) (fields []st
 	return fields
 }
 
+// editedFields returns the live edits whose repair would roll Pods or change a Secret.
+func editedFields(objects []manifest.Object, owned index) (fields []string) {
+	for _, object := range withoutHooks(objects) {
+		var paths []string
+		if live, exists := owned[object.ID]; exists && object.ID.Group == "apps" {
+			paths = changedPaths(".spec.template", object.At("spec", "template"), nil, live.At("spec", "template"))
+		} else if exists && object.ID.Kind == "Secret" {
+			paths = changedPaths(".data", storedForm(object)["data"], nil, live.At("data"))
+		}
+		for _, path := range paths {
+			fields = append(fields, object.ID.String()+" "+path)
+		}
+	}
+	return fields
+}
+
 // storedForm returns an object in the form in which a server returns it, without the parts that restart nothing.
 func storedForm(object manifest.Object) map[string]any {
 	content := maps.Clone(object.Content)
@@ -81,7 +97,7 @@ func changedPaths(path string, ours, applied, live any) (paths []string) {
 			paths = append(paths, changedPaths(fmt.Sprintf("%s[%d]", path, i), itemAt(ours, i), itemAt(applied, i), itemAt(live, i))...)
 		}
 	default:
-		if !isStoredAs(path, ours, live) {
+		if isDefaulted := applied == nil && ours == ""; !isDefaulted && !isStoredAs(path, ours, live) {
 			return []string{path}
 		}
 	}
@@ -96,7 +112,7 @@ func isStoredAs(path string, ours, live any) bool {
 	}
 	a, errOurs := quantities.MilliValue(text)
 	b, errLive := quantities.MilliValue(stored)
-	return errOurs == nil && errLive == nil && a == b && strings.Contains(path, ".resources.")
+	return errOurs == nil && errLive == nil && a == b && (strings.Contains(path, ".resources.") || strings.HasSuffix(path, ".sizeLimit"))
 }
 
 func itemAt(items []any, i int) any {

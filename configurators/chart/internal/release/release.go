@@ -111,7 +111,7 @@ func (r *run) gather() (err error) {
 	helm, errHelm := results[1].Objects()
 	served, errKinds := results[2].Kinds()
 	r.configurator, r.stored, r.helm = context.Configurator, record.Decode(secret), helmHeadOf(helm)
-	r.inputs = digestOf(r.chart.Digest, sorted(r.owner.Spec), sorted(context.Parameters))
+	r.inputs = digestOf(r.chart.Packed, sorted(r.owner.Spec), sorted(context.Parameters))
 	r.live = newLive(r.cluster, served, func(id manifest.ID) bool { return r.parameters.allows(r.owner.Namespace, id) })
 	return errors.Join(errRecord, errHelm, errKinds)
 }

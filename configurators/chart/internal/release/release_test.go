@@ -34,10 +34,12 @@ func TestChanges(t *testing.T) {
 		"canary rolled back":       {third, func(w *world) { w.publish(files{"templates/secret.yaml": ""}); w.run(second); w.publish(nil) }},
 		"lost record":              {installed, func(w *world) { clear(w.fake.Secrets) }},
 		"lost record and new spec": {second, func(w *world) { clear(w.fake.Secrets); w.owner.Spec = `{"size": 2}` }},
-		"outdated record": {second, func(w *world) {
+		"outdated record": {third, func(w *world) {
 			backup := maps.Clone(w.fake.Secrets)
 			w.owner.Spec = `{"size": 2}`
 			w.run(second)
+			w.owner.Spec = `{"size": 3}`
+			w.run(third)
 			w.fake.Secrets = backup
 		}},
 		"damaged record": {installed, func(w *world) {
@@ -79,7 +81,7 @@ func TestChanges(t *testing.T) {
 			c.change(w)
 			w.run(c.notes)
 			w.equal(w.password(), password)
-			w.chart = &archive.Chart{Digest: w.chart.Digest}
+			w.chart = &archive.Chart{Digest: w.chart.Digest, Packed: w.chart.Packed}
 			w.equal(len(w.run(c.notes).Requests), 0)
 		})
 	}
@@ -102,6 +104,13 @@ func TestRefusals(t *testing.T) {
 		"Deployment.apps team/a .spec.patched": func(w *world) {
 			w.objects["Deployment a"].At("spec").(tree)["patched"] = "hunter22"
 			w.handToHelm(1, "deployed", nil)
+		},
+		"edited in Deployment.apps team/b .spec.template.image;": func(w *world) {
+			w.owner.Spec = `{"extra": {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "b"},
+				"spec": {"template": {"image": "a", "policy": "", "tty": false, "resources": {"cpu": 0.5}}}}}`
+			w.run(second)
+			w.handToHelm(2, "deployed", sorted(w.owner.Spec).(tree))
+			w.objects["Deployment b"].At("spec").(tree)["template"] = tree{"image": "hunter22", "policy": "Always", "resources": tree{"cpu": "500m"}}
 		},
 		"unreadable Secret": func(w *world) { w.handToHelm(1, "deployed", nil); delete(w.objects["Secret helm"].Content, "data") },
 		`resources: [configmaps], namespaces: ["team"], verbs: [get, apply, delete, watch]`: func(w *world) {
@@ -177,7 +186,12 @@ func TestHoldsStartNoRevision(t *testing.T) {
 	w.owner.Spec = `{"size": 3}`
 	w.run(third)
 	w.run(third)
-	w.equal(len(w.owner.Status.Conditions), 0)
+	w.equal(w.owner.Status.Conditions == nil, true)
+
+	w.owner.Annotations[undoAnnotation] = "4:3:token"
+	w.run("")
+	w.chart.Packed = "the same files in another archive"
+	w.run(third)
 }
 
 func TestLeftoversOfHelmAreListedUntilTheyAreGone(t *testing.T) {
@@ -231,6 +245,20 @@ func TestAnExpiredCertificateIsNotReadyUntilAnUpgrade(t *testing.T) {
 	w.owner.Annotations[upgradeAnnotation] = "1"
 	w.run(second)
 	w.equal(w.objects["Secret tls"].Text("data", "crt") == before, false)
+}
+
+func TestAReplacedGeneratedValueGivesAWarning(t *testing.T) {
+	w := newWorld(t, files{"templates/id.yaml": `{apiVersion: v1, kind: Secret, metadata: {name: id},
+  stringData: {id: "{{ if .Values.bytes }}{{ randBytes 16 }}{{ else }}{{ uuidv4 }}{{ end }}"}}`})
+	w.run(installed)
+	w.owner.Spec = `{"bytes": true}`
+	events := w.run(second).Events
+	w.equal(events[len(events)-1].Reason, "GeneratedValueReplaced")
+	w.equal(len(w.run(second).Events), 0)
+	w.equal(len(w.owner.Status.Warnings), 1)
+	w.owner.Spec = `{}`
+	w.run(third)
+	w.equal(len(w.owner.Status.Warnings), 0)
 }
 
 func TestOnlyADeletionRemovesTheRecord(t *testing.T) {

@@ -40,7 +40,7 @@ type status struct {
 	CertificatesExpire time.Time              `json:"certificatesExpire,omitzero"`
 	Warnings           []string               `json:"warnings,omitempty"`
 	ObservedGeneration int64                  `json:"observedGeneration,omitempty"`
-	Conditions         []conditions.Condition `json:"conditions"`
+	Conditions         []conditions.Condition `json:"conditions,omitzero"`
 }
 
 func (s status) condition(name string) conditions.Condition {
@@ -112,8 +112,11 @@ func statusOnHold(owner *Owner, course course) (status, obstacle) {
 }
 
 func (r *run) report(shown status, obstacle obstacle) error {
-	// The empty list removes the gate even if the attempt fails, whose status only adds to the last one.
-	shown.ObservedGeneration, shown.Conditions = 0, []conditions.Condition{}
+	shown.ObservedGeneration, shown.Conditions = 0, nil
+	if r.owner.Status.condition(gate).Type != "" {
+		// The status of a failed attempt only adds to the last one, so it takes an empty list to remove the gate.
+		shown.Conditions = []conditions.Condition{}
+	}
 	if obstacle.reason != "" {
 		closed := conditions.Condition{Type: gate, Status: "False", Reason: obstacle.reason, Message: obstacle.message}
 		condition, err := closed.For(r.cluster.Input.ObjectJSON(), r.cluster.Input.Context.Now)

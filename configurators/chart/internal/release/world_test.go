@@ -69,6 +69,7 @@ func (w *world) publish(changes files) {
 	all := maps.Clone(shop)
 	maps.Copy(all, changes)
 	w.chart = archivetest.Chart(w.T, all)
+	w.chart.Packed = w.chart.Digest
 }
 
 func (w *world) put(content any) (object manifest.Object) {
