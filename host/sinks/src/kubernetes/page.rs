@@ -19,8 +19,10 @@ use super::{generic, parse_document, requested_part};
 #[derive(Deserialize)]
 struct Page {
     metadata: Option<PageMetadata>,
+    /// An empty list of metadata has `null` here.
     #[expect(dead_code, reason = "only checks that the field exists and is empty")]
-    items: [IgnoredAny; 0],
+    #[serde(deserialize_with = "Option::deserialize")]
+    items: Option<[IgnoredAny; 0]>,
 }
 
 #[derive(Deserialize)]
@@ -136,6 +138,7 @@ mod tests {
             expect!["([], None)"],
         );
         check(r#"{"items":[]}"#, expect!["([], None)"]);
+        check(r#"{"items":null}"#, expect!["([], None)"]);
     }
 
     #[test]
@@ -149,12 +152,6 @@ mod tests {
         check(
             "{}",
             expect!["the list of pods cannot be read: missing field `items` at line 1 column 2"],
-        );
-        check(
-            r#"{"items":null}"#,
-            expect![
-                "the list of pods cannot be read: invalid type: null, expected an empty array at line 1 column 13"
-            ],
         );
         check(
             r#"{"items":[],"items":[]}"#,
