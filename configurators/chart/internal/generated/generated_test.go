@@ -79,7 +79,6 @@ func TestSecretsFollowEditsAndMoves(t *testing.T) {
 		"into a file":    {secret("s", "db-password: <A>", "cachePassword: <B>"), file("api_password=<N>", "cache_password=<B>", "db_password=<A>"), false},
 		"into a url":     {secret("s", "password: <A>", "token: <B>"), secret("s", "salt: <N>", "token: <B>", "url: pg://u:<A>@db"), false},
 		"renamed object": {secret("db", "pw: <A>") + secret("mq", "pw: <B>"), secret("api-auth", "pw: <N>") + secret("mq-auth", "pw: <B>") + secret("db-auth", "pw: <A>"), false},
-		"same call site": {secret("s", "access: <A>", "secret: <B>"), secret("s", "user: <A>", "password: <B>"), false},
 		"renamed key":    {secret("s", "password: <A>", "token: <B>"), secret("s", "salt: <N>", "api-token: <B>", "db-password: <A>"), false},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -148,7 +148,7 @@ func (m *matcher) moved(c *call, d *draw, from, to place, statement, file bool) 
 	case embedded:
 		return shared > 0 || file && d.Args != ""
 	}
-	return shared == min(len(a), len(b)) || (shared > 0 || from.Object == to.Object) && file && c.Position == d.Position && d.Args != "" && c.Reach != repeated
+	return shared == min(len(a), len(b)) || shared > 0 && file && c.Position == d.Position && d.Args != "" && c.Reach != repeated
 }
 
 func (m *matcher) weigh(c context) weights {
