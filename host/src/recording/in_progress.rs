@@ -12,6 +12,7 @@ use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
 use futures::FutureExt as _;
 
+use super::charts::ReleaseSecrets;
 use super::parts::{self, Part};
 use super::placeholder::{Placeholders, ReplaceError, Replacer};
 use super::recorder::Recorder;
@@ -147,6 +148,15 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
     }
 
     fn replace_secrets(mut self, end: String) -> Result<EndedRecording<M>, ReplaceError> {
+        let mut release = ReleaseSecrets::default();
+        for call in &self.calls {
+            if let Ok(output) = &call.result {
+                release.observe(&call.handler, output, &call.results);
+            }
+        }
+        if release.are_unknown() {
+            return Err(ReplaceError);
+        }
         self.placeholders.learn_responses(&self.known);
         let mut inputs = Vec::new();
         for call in &mut self.calls {

@@ -15,6 +15,7 @@ data:
   drawn: "{{ randAlphaNum 24 }}"
   given: "{{ .Values.password }}"
   color: red
+{{ if and .Values.peek (lookup "v1" "ConfigMap" "default" "shop") }}{{ fail "seen" }}{{ end }}
 END
 cat > shop.yaml << 'END'
 apiVersion: v1
@@ -59,6 +60,10 @@ await configmap/shop '{.data.color}=green'
 configurator rollback guestbooks
 await configmap/shop '{.data.color}=red'
 await configmap/shop "{.data.drawn}=$drawn"
+
+# This run reads a password, and fails before a record lists it.
+kubectl create -f - <<< '{"apiVersion": "charts.example.org/v1alpha1", "kind": "Guestbook", "metadata": {"name": "early"}, "spec": {"peek": true}}'
+kubectl wait --timeout=5m guestbook/early --for=condition=Stalled
 
 kubectl get events.events.k8s.io,guestbooks,clusterconfigurators -A -o yaml > shown.txt
 kill $!
