@@ -1,5 +1,7 @@
 //! `cargo xtask bench`: runs benchmarks.
 
+mod charts;
+
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::process::Command;
@@ -104,6 +106,8 @@ enum Benchmark {
     Peers(Peers),
     /// Count the lines and the API requests of the five example operators, compared with kopf.
     Operators,
+    /// Measure renders of charts compared with Helm, and 200 releases compared with Operator SDK's Helm operator.
+    Charts(charts::Charts),
 }
 
 #[derive(clap::Args)]
@@ -289,6 +293,7 @@ impl Bench {
                 peers.prepare(&profile)?
             }
             Benchmark::Operators => return compare_operators(),
+            Benchmark::Charts(charts) => return charts.run(&self.profile),
             Benchmark::Console => {
                 variables = controlplane::packaged()?.variables();
                 variables.push(("PATH".into(), kubectl::install()?));

@@ -44,10 +44,14 @@ class Plane:
         url, headers = f"{self.info['vault']['url']}/v1/{path}", {"X-Vault-Token": self.info["vault"]["token"]}
         requests.post(url, json=body, headers=headers, verify=self.info["ca"], timeout=30).raise_for_status()
 
+    def events(self, offset=0):
+        """Returns the operators' events in the audit log, from this byte on."""
+        lines = Path(self.info["kubernetes"]["audit"]).read_bytes()[offset:].split(b"\n")[:-1]
+        return [one for one in map(json.loads, lines) if one["user"].get("username") == "system:serviceaccount:default:operator"]
+
     def requests(self):
-        """Returns the operators' requests, except watches and those for a Configurator's own status."""
-        lines = Path(self.info["kubernetes"]["audit"]).read_text().split("\n")[:-1]
-        events = [one for one in map(json.loads, lines) if one["user"].get("username") == "system:serviceaccount:default:operator"]
+        """Returns the operators' requests, except discovery, watches and those for a Configurator's own status."""
+        events = [one for one in self.events() if "objectRef" in one]
         named = (f"{one['verb']} {one['objectRef']['resource']}/{one['objectRef'].get('subresource', '')}" for one in events)
         return [one.rstrip("/") for one in named if not one.startswith("watch") and "configurators" not in one]
 
@@ -61,7 +65,7 @@ class Plane:
         return self.requests()
 
     @contextmanager
-    def running(self, command):
+    def running(self, command, has_vault=True):
         """Runs an operator, and prints its log after a failure."""
         vault, before = self.info["vault"], self.requests()
         variables = os.environ | {
@@ -77,11 +81,13 @@ class Plane:
             "VAULT_ADDR": vault["url"],
             "VAULT_TOKEN": vault["token"],
         }
+        if not has_vault:
+            variables = {name: value for name, value in variables.items() if "VAULT" not in name}
         log = Path(self.info["dir"], "operator.log")
         with log.open("w") as file, subprocess.Popen(command, env=variables, stdout=file, stderr=file) as process:
             try:
                 wait("the operator's first request", lambda: self.requests() != before)
-                yield
+                yield process
             except Exception:
                 print(log.read_text(), file=sys.stderr)
                 raise
@@ -89,12 +95,12 @@ class Plane:
                 process.kill()
 
 
-def wait(description, condition):
-    deadline = time.monotonic() + 180
+def wait(description, condition, seconds=180, pause=2):
+    deadline = time.monotonic() + seconds
     while not condition():
         if time.monotonic() > deadline:
             raise TimeoutError(f"timed out waiting for {description}")
-        time.sleep(2)
+        time.sleep(pause)
 
 
 class Users(BaseHTTPRequestHandler):
@@ -109,11 +115,11 @@ class Users(BaseHTTPRequestHandler):
 
 
 @contextmanager
-def servers(program):
+def servers(program, *flags):
     api = HTTPServer(("127.0.0.1", 0), Users)
     api.users = {}
     threading.Thread(target=api.serve_forever, daemon=True).start()
-    command = [json.loads(os.environ["TEST_SERVER_PROGRAMS"])["launcher"], "-stores=0", "-controllers=false"]
+    command = [json.loads(os.environ["TEST_SERVER_PROGRAMS"])["launcher"], "-stores=0", "-controllers=false", *flags]
     # The launcher stops the servers when its input closes.
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as launcher:
         plane = Plane(json.loads(launcher.stdout.readline()), f"127.0.0.1:{api.server_port}")

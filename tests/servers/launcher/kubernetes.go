@@ -18,6 +18,9 @@ rules:
   userGroups: ["system:nodes", "system:serviceaccounts:kube-system"]
 - level: None
   users: ["system:apiserver", "system:kube-controller-manager", "kwok"]
+# The benchmarks of operators also count discovery.
+- level: Metadata
+  users: ["system:serviceaccount:default:operator"]
 - level: None
   nonResourceURLs: ["/*"]
 - level: Request
