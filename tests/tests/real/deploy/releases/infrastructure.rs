@@ -86,7 +86,7 @@ impl Infrastructure {
         let claims = Api::<PersistentVolumeClaim>::namespaced(self.client.clone(), namespace);
         let claim = claims.get(name).await?;
         let uid = claim.uid().unwrap();
-        let volume = json!({"apiVersion": "v1", "kind": "PersistentVolume", "spec": {
+        let volume = json!({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": uid}, "spec": {
             "claimRef": claim.object_ref(&()), "storageClassName": "disks", "accessModes": ["ReadWriteOnce"],
             "capacity": {"storage": "1Ti"}, "hostPath": {"path": "/unused"},
         }});

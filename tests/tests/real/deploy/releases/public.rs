@@ -32,7 +32,7 @@ macro_rules! charts {
 charts! {
     redis_with_lookups_and_checksums: "bitnami/redis", "master.podAnnotations";
     kafka_with_many_passwords: "bitnami/kafka", "controller.podAnnotations";
-    gitea_with_a_database_and_a_claim: "bitnami/gitea", "podAnnotations";
+    wordpress_with_a_database_and_a_claim: "bitnami/wordpress", "podAnnotations";
     nginx_with_certificates: "bitnami/nginx", "podAnnotations";
     etcd_with_a_key_and_an_upgrade_hook: "bitnami/etcd", "podAnnotations";
     influxdb_with_a_claim_as_a_hook: "bitnami/influxdb", "podAnnotations";

@@ -263,7 +263,8 @@ pub fn condition<'a>(owner: &'a Value, name: &str) -> &'a Value {
         .flatten();
     conditions
         .find(|one| {
-            one["type"] == name && one["observedGeneration"] == owner["metadata"]["generation"]
+            one["type"] == name
+                && owner["status"]["observedGeneration"] == owner["metadata"]["generation"]
         })
         .unwrap_or(&Value::Null)
 }
