@@ -15,6 +15,7 @@ use super::outcome::{AttemptEnd, outcome_and_status};
 use super::reconcile::SetRun;
 use super::snapshot::ReadSource;
 use super::states::State;
+use super::transient::is_transient;
 use super::turn::{Goal, HoldReason};
 use crate::dry_run::Journal;
 use crate::dry_run::change::ChangeAction;
@@ -122,6 +123,9 @@ fn reason_for(prepared: &PreparedAction, set: &LiveSet, goal: Goal<'_>) -> Strin
     match (goal, entry.map(|(entry, _)| &entry.name), &prepared.step) {
         (Goal::Empty(policy, _), ..) => format!("the set ends with the policy {policy:?}"),
         (_, None, _) => "the set no longer has its entry".to_owned(),
+        (_, Some(name), PreparedStep::Delete { .. }) if is_transient(name) => {
+            format!("entry {name:?} replaces it")
+        }
         (_, Some(name), PreparedStep::Delete { purpose, .. })
             if purpose.propagation(&prepared.key) == PropagationPolicy::Orphan =>
         {
