@@ -1,8 +1,8 @@
 //! Runs one call of a guest under its limits. The call uses a fresh instance, or an instance that has served calls before.
 //!
 //! A call starts with as much memory as earlier calls of its module have used, and takes more from the process's budget as it grows. If the
-//! budget is exhausted, the runtime aborts the call. The call releases all its memory, waits for as much memory as its limit allows, and
-//! runs again. A call therefore holds no memory while it waits. The runtime repeats a call for lack of memory at most once.
+//! budget is exhausted, the runtime aborts the call. The call releases all its memory, waits for more than it asked for, and
+//! runs again. A call therefore holds no memory while it waits. The runtime repeats a call for lack of memory at most five times.
 //!
 //! A *tick* is the interval at which the runtime interrupts running calls.
 
@@ -62,8 +62,8 @@ pub(crate) enum InstanceRequirement {
     Any,
     /// A new instance.
     New,
-    /// A new instance, with as much memory as the call's limit allows.
-    FullMemory,
+    /// A new instance, because the budget has denied an attempt this many bytes.
+    Memory(u64),
 }
 
 /// The runtime resources that calls need.
@@ -125,13 +125,26 @@ impl Caller {
         limits: &CallLimits,
         need: InstanceRequirement,
     ) -> u64 {
-        let max_memory = self.max_memory(limits);
         match need {
-            InstanceRequirement::FullMemory => max_memory,
+            InstanceRequirement::Memory(denied) => self.memory_after(denied, limits),
             InstanceRequirement::Any | InstanceRequirement::New => {
-                module.memory.load(Ordering::Relaxed).min(max_memory)
+                // One huge call must not make every later call of its module exclude all others.
+                let expected = module
+                    .memory
+                    .load(Ordering::Relaxed)
+                    .min(self.budget.limit() / 4);
+                expected.min(self.max_memory(limits))
             }
         }
+    }
+
+    /// Returns the memory for the next attempt of a call that was denied this many bytes. Its limit may be the whole budget, which a slow
+    /// call would keep from all others.
+    fn memory_after(&self, denied: u64, limits: &CallLimits) -> u64 {
+        let max_memory = self.max_memory(limits);
+        denied
+            .saturating_add(denied / 2)
+            .clamp(max_memory / 4, max_memory)
     }
 
     fn wait_for(&self, bytes: u64) -> Result<Wait, CallFault> {
@@ -233,8 +246,8 @@ impl Caller {
                     (calls < limits.instance_calls && !is_seeded).then_some((live, calls)),
                 ))
             }
-            Err(_) if store.data().limiter.budget_exhausted() => {
-                return Err(InstanceRequirement::FullMemory);
+            Err(_) if let Some(denied) = store.data().limiter.denied() => {
+                return Err(InstanceRequirement::Memory(denied));
             }
             Err(HandleError::Wasm(error)) => {
                 Err(classify(&error, limits, store.data(), Step::Handle))
@@ -278,21 +291,18 @@ impl Caller {
             let attempt = self.try_at_load(&step, &limits, memory);
             match drive_blocking(Box::pin(attempt)).unwrap_or_else(|error| Ok(Err(error.into()))) {
                 Ok(result) => return result,
-                Err(
-                    InstanceRequirement::Any
-                    | InstanceRequirement::New
-                    | InstanceRequirement::FullMemory,
-                ) => bytes = self.max_memory(&limits),
+                Err(denied) => bytes = self.memory_after(denied, &limits),
             }
         }
     }
 
+    /// The outer error has the bytes that the budget has denied.
     async fn try_at_load<T>(
         &self,
         step: impl Fn(&mut Store<CallState>) -> LoadStep<'_, T>,
         limits: &CallLimits,
         memory: Reservation,
-    ) -> Result<Result<(T, u64), CallFault>, InstanceRequirement> {
+    ) -> Result<Result<(T, u64), CallFault>, u64> {
         let log = CallLog::new(self.log_limits, no_log());
         let wasi = Wasi::new(Timestamp::default(), Random::default());
         let stopwatch = Stopwatch::start();
@@ -304,9 +314,7 @@ impl Caller {
         let state = store.data();
         Ok(match result {
             Ok(value) => Ok((value, state.limiter.peak())),
-            Err(_) if state.limiter.budget_exhausted() => {
-                return Err(InstanceRequirement::FullMemory);
-            }
+            Err(_) if let Some(denied) = state.limiter.denied() => return Err(denied),
             Err(HandleError::Wasm(error)) => Err(classify(&error, limits, state, Step::Load)),
             Err(HandleError::Fault(fault)) => Err(fault),
         })

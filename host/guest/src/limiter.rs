@@ -28,7 +28,8 @@ pub(crate) struct MemoryLimiter {
     /// The size of the tables, in bytes. The memory limit does not apply to tables.
     tables: u64,
     tables_limit: u64,
-    budget_exhausted: bool,
+    /// The total that the budget of the process had no room for, in bytes.
+    denied: Option<u64>,
 }
 
 /// The guest requested more memory than its limit allows.
@@ -54,13 +55,13 @@ impl MemoryLimiter {
             last_growth: 0,
             tables: 0,
             tables_limit,
-            budget_exhausted: false,
+            denied: None,
         }
     }
 
-    /// Returns whether growth failed because the budget of the process had no room.
-    pub(crate) const fn budget_exhausted(&self) -> bool {
-        self.budget_exhausted
+    /// Returns the bytes that the call asked for in total, if growth failed because the budget of the process had no room.
+    pub(crate) const fn denied(&self) -> Option<u64> {
+        self.denied
     }
 
     /// Gives the unused part of the reservation back to the budget.
@@ -79,7 +80,7 @@ impl MemoryLimiter {
         if self.reservation.is_whole_budget() {
             return Err(wasmtime::Error::new(MemoryExceeded { requested }));
         }
-        self.budget_exhausted = true;
+        self.denied = Some(requested);
         Err(wasmtime::Error::new(BudgetExhausted))
     }
 
@@ -178,7 +179,7 @@ mod tests {
             error.downcast_ref::<MemoryExceeded>().unwrap().requested,
             108
         );
-        assert!(!limiter.budget_exhausted());
+        assert!(limiter.denied().is_none());
     }
 
     #[test]
@@ -201,7 +202,7 @@ mod tests {
         assert!(first.memory_growing(50, 60, None).unwrap());
         assert_eq!(budget.reserved(), 60);
         assert!(second.memory_growing(0, 41, None).is_err());
-        assert!(second.budget_exhausted() && !first.budget_exhausted());
+        assert!(second.denied().is_some() && first.denied().is_none());
         drop(first);
         assert_eq!(budget.reserved(), 0);
     }

@@ -274,7 +274,7 @@ impl GuestRuntime {
     /// owners, every 100 ms. A call waits for a long turn before it starts if the last call for its objects was long, or if its input has 1 MiB or more.
     /// For this purpose, a low-priority call counts as long after a tenth of a tick.
     ///
-    /// The runtime also aborts a running call that exhausts the free memory. The call waits for all the memory that its limit allows, and
+    /// The runtime also aborts a running call that exhausts the free memory. The call waits for more memory than it asked for, and
     /// runs again. The runtime delivers each log line of a repeated call only once.
     pub async fn call(
         &self,

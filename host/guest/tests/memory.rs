@@ -125,6 +125,28 @@ async fn a_call_that_waits_for_memory_holds_no_turn() {
 }
 
 #[tokio::test]
+async fn neither_a_repeat_nor_an_earlier_peak_reserves_the_whole_budget() {
+    let runtime = runtime(16 * MIB, 1);
+    let body = format!("{LOG} (drop (memory.grow (i32.const 128))) {LOG}");
+    let module = runtime
+        .load_blocking(Guest::new().body(&body).build(), "grows")
+        .unwrap();
+    let (sender, reserved) = std::sync::mpsc::channel();
+    let budget = runtime.memory().clone();
+    let log: LogSink = Arc::new(move |_| sender.send(budget.reserved() / MIB).unwrap());
+    let call = || runtime.call(&module, "root", input("{}"), limits(16 * MIB), log.clone());
+    let held = runtime.memory().try_reserve(10 * MIB).unwrap();
+    let (repeated, ()) = tokio::join!(call(), async {
+        wait_until(|| runtime.memory().waiting() == 1).await;
+        drop(held);
+    });
+    repeated.result.unwrap();
+    assert_eq!(reserved.try_iter().last(), Some(12));
+    call().await.result.unwrap();
+    assert_eq!(Vec::from_iter(reserved.try_iter()), [4, 8]);
+}
+
+#[tokio::test]
 async fn a_call_that_is_dropped_while_it_waits_leaves_the_queue() {
     let runtime = runtime(8 * MIB, 1);
     let large = growing_module(&runtime, 60, "");
