@@ -8,6 +8,7 @@ use std::process::ExitCode;
 use anyhow::{Context as _, bail};
 use clap::Args;
 use configurator_build::metadata;
+use configurator_guest::bytes::ModuleBytes;
 use configurator_guest::chart::is_chart;
 use configurator_guest::digest::Digest;
 use configurator_host::modules::oci::{
@@ -136,21 +137,7 @@ pub fn pull(args: &PullArgs) -> anyhow::Result<ExitCode> {
         .iter()
         .map(|file| Ok(Signer::from_pem(&read(file)?)?))
         .collect::<anyhow::Result<_>>()?;
-    let registry = registry(&args.reference, &args.access)?;
-    let pulled = block_on(async {
-        let message = format!("pulling {}", args.reference);
-        let spinner = progress::spinner(message.clone());
-        let artifact = registry.artifact().await?;
-        verify(&registry, &artifact, &signers).await?;
-        drop(spinner);
-        let bar = progress::download(message, artifact.component_size());
-        let on_progress = |received| bar.set_position(received as u64);
-        let bytes = registry
-            .component_with_progress(&artifact, on_progress)
-            .await?;
-        Ok((artifact, bytes))
-    });
-    let (artifact, bytes) = pulled?.map_err(|error| with_hint(&error, &registry, ""))?;
+    let (artifact, bytes) = download(&args.reference, &args.access, &signers)?;
     let name = args
         .reference
         .repository()
@@ -165,6 +152,29 @@ pub fn pull(args: &PullArgs) -> anyhow::Result<ExitCode> {
     outln!("{FAINT}manifest{FAINT:#} {}", artifact.digest());
     outln!("{FAINT}module  {FAINT:#} {}", artifact.component());
     Ok(ExitCode::SUCCESS)
+}
+
+/// Downloads a module. If there are `signers`, one of them must have signed it.
+pub(super) fn download(
+    reference: &Reference,
+    access: &Access,
+    signers: &[Signer],
+) -> anyhow::Result<(Artifact, ModuleBytes)> {
+    let registry = registry(reference, access)?;
+    let pulled = block_on(async {
+        let message = format!("pulling {reference}");
+        let spinner = progress::spinner(message.clone());
+        let artifact = registry.artifact().await?;
+        verify(&registry, &artifact, signers).await?;
+        drop(spinner);
+        let bar = progress::download(message, artifact.component_size());
+        let on_progress = |received| bar.set_position(received as u64);
+        let bytes = registry
+            .component_with_progress(&artifact, on_progress)
+            .await?;
+        Ok((artifact, bytes))
+    });
+    pulled?.map_err(|error| with_hint(&error, &registry, ""))
 }
 
 async fn verify(
