@@ -207,7 +207,7 @@ func TestLeftoversOfHelmAreListedUntilTheyAreGone(t *testing.T) {
 	w.equal(w.warns("ConfigMap team/b"), true)
 	delete(w.objects, "ConfigMap b")
 	w.run(installed)
-	w.equal(len(w.owner.Status.Warnings), 0)
+	w.equal(configuratortest.JSON(w.owner.Status).At("warnings").JSON(), configurator.JSON("[]"))
 }
 
 func TestDefinitionsAreCreatedOnlyWhileAbsent(t *testing.T) {

@@ -38,7 +38,7 @@ type status struct {
 	Revision           int                    `json:"revision,omitempty"`
 	Notes              string                 `json:"notes,omitempty"`
 	CertificatesExpire time.Time              `json:"certificatesExpire,omitzero"`
-	Warnings           []string               `json:"warnings,omitempty"`
+	Warnings           []string               `json:"warnings,omitzero"`
 	ObservedGeneration int64                  `json:"observedGeneration,omitempty"`
 	Conditions         []conditions.Condition `json:"conditions,omitzero"`
 }
@@ -116,6 +116,10 @@ func (r *run) report(shown status, obstacle obstacle) error {
 	if r.owner.Status.condition(gate).Type != "" {
 		// The status of a failed attempt only adds to the last one, so it takes an empty list to remove the gate.
 		shown.Conditions = []conditions.Condition{}
+	}
+	if shown.Warnings == nil && r.owner.Status.Warnings != nil {
+		// The same holds for warnings, which an earlier Configurator may also still own.
+		shown.Warnings = []string{}
 	}
 	if obstacle.reason != "" {
 		closed := conditions.Condition{Type: gate, Status: "False", Reason: obstacle.reason, Message: obstacle.message}
