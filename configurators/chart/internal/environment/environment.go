@@ -100,6 +100,7 @@ func (e *Environment) Render(renderer *render.Renderer, produce func(Pass) (mani
 	e.lookups.forgetUnconfirmed()
 	for range maxAttempts {
 		clear(e.lookups.used)
+		e.lookups.hidden = nil
 		// An interruption ends the attempt, even if `produce` tolerates a failed pass.
 		var interruption error
 		rendered, err := produce(func(funcs template.FuncMap) (manifest.Manifest, error) {

@@ -35,10 +35,11 @@ type lookups struct {
 	revision map[query]storedLookup
 	answers  map[query]answer
 	used     map[query]bool
+	hidden   []manifest.ID
 }
 
 func newLookups(cluster *configurator.Cluster, discovery *discovery, options Options) *lookups {
-	l := &lookups{cluster, discovery, options, map[query]storedLookup{}, map[query]answer{}, map[query]bool{}}
+	l := &lookups{cluster, discovery, options, map[query]storedLookup{}, map[query]answer{}, map[query]bool{}, nil}
 	if !options.NewRevision {
 		for _, stored := range options.Stored.Lookups {
 			l.revision[stored.Query] = stored
@@ -143,6 +144,7 @@ func (l *lookups) changed() bool {
 func (l *lookups) store(objects []manifest.Object) (stored []storedLookup) {
 	for _, q := range slices.SortedFunc(maps.Keys(l.answers), query.compare) {
 		read, own := l.answers[q], items{}
+		read.items = l.visible(q)
 		maps.Copy(own, l.revision[q].Own)
 		// A frozen answer stays, because the lookup can return in a later render of the revision.
 		if read.failure != nil || !l.used[q] && len(own) == 0 {

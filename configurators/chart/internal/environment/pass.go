@@ -37,7 +37,7 @@ func (p *lookupPass) lookup(apiVersion, kind, namespace, name string) (map[strin
 		p.guessed = append(p.guessed, q)
 	}
 	p.failure = read.failure
-	return read.items.result(q), read.failure
+	return l.visible(q).result(q), read.failure
 }
 
 // confirm reads the guessed queries. It returns errWrongGuess unless each finds nothing.

@@ -23,7 +23,8 @@ func (q query) compare(other query) int {
 	return cmp.Or(cmp.Compare(q.api(), other.api()), cmp.Compare(q.key(), other.key()))
 }
 
+func (q query) group() string { return q.APIVersion[:max(strings.IndexByte(q.APIVersion, '/'), 0)] }
+
 func (q query) selects(id manifest.ID) bool {
-	group := q.APIVersion[:max(strings.IndexByte(q.APIVersion, '/'), 0)]
-	return id.Group == group && id.Kind == q.Kind && (q.Namespace == "" || q.Namespace == id.Namespace) && (q.Name == "" || q.Name == id.Name)
+	return id.Group == q.group() && id.Kind == q.Kind && (q.Namespace == "" || q.Namespace == id.Namespace) && (q.Name == "" || q.Name == id.Name)
 }

@@ -35,6 +35,8 @@ type Options struct {
 	// Live returns those of the objects that exist, but are unknown to the state. An ID without a name
 	// stands for the release's objects of that kind. Live may be nil.
 	Live func([]manifest.ID) ([]manifest.Object, error)
+	// Skips reports whether an object is never applied, so that it has no values to recover. It may be nil.
+	Skips func(manifest.Object) bool
 	// Unchanged is true if Helm rendered the live objects from the same chart and values.
 	Unchanged bool
 }
@@ -48,6 +50,16 @@ func Render(render func(template.FuncMap) (manifest.Manifest, error), options Op
 		state = State{Draws: slices.Concat(options.State.Draws, r.failed), Pins: options.State.Pins}
 	}
 	return result, state, err
+}
+
+// Draft renders once, and generates nothing expensive. The result shows which objects a chart has, and must not be applied.
+func Draft(render func(template.FuncMap) (manifest.Manifest, error), options Options) (manifest.Manifest, error) {
+	r := &run{Options: options, render: render}
+	guess, err := r.pass(r.guess())
+	if err != nil {
+		return manifest.Manifest{}, err
+	}
+	return guess.manifest, nil
 }
 
 // run is one call of [Render].

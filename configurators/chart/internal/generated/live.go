@@ -24,6 +24,7 @@ func (r *run) readLive(survey *pass) (*live, error) {
 		return l, nil
 	}
 	objects, names := survey.manifest.Objects, survey.maskedNames()
+	isApplied := func(object manifest.Object) bool { return object.ID.Name != "" && (r.Skips == nil || !r.Skips(object)) }
 	var ids []manifest.ID
 	checksums := false
 	for _, f := range survey.secretsFirst() {
@@ -31,12 +32,12 @@ func (r *run) readLive(survey *pass) (*live, error) {
 		if name := survey.field(fieldID{id, namePath}); name != nil && slices.ContainsFunc(name.holes, func(h *hole) bool { return len(h.calls) > 0 }) {
 			id.Name = ""
 		}
-		if f.Object.Name != "" {
+		if isApplied(objects[f.index]) {
 			ids, checksums = union(ids, []manifest.ID{id}), checksums || slices.ContainsFunc(f.holes, (*hole).checksum)
 		}
 	}
 	for i, object := range objects {
-		if names[i] == "" && object.ID.Name != "" && (isSecret(object.ID) || checksums && isConfig(object.ID)) {
+		if names[i] == "" && isApplied(object) && (isSecret(object.ID) || checksums && isConfig(object.ID)) {
 			ids = union(ids, []manifest.ID{object.ID})
 		}
 	}

@@ -58,8 +58,9 @@ func inspect(chart *archive.Chart, sample request) (*report, error) {
 		return nil, err
 	}
 	result := &report{Name: chart.Name, Version: chart.Version}
-	s := survey{chart: chart, sample: sample, crds: map[manifest.ID]manifest.Object{}}
-	installed, err := s.try(sample.Values)
+	s := survey{chart: chart, sample: sample, crds: map[manifest.ID]manifest.Object{}, assumed: map[lookup]node{}}
+	s.assumeVersion(loaded.Metadata.KubeVersion)
+	installed, err := s.tryAssuming(loaded)
 	if err != nil {
 		return nil, err
 	}

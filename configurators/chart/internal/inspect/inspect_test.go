@@ -83,3 +83,32 @@ func TestPrerequisitesOmitWhatTheChartCreates(t *testing.T) {
 		t.Error(result, err)
 	}
 }
+
+func TestAnExcludedVersionGivesWayToTheNearest(t *testing.T) {
+	for constraint, want := range map[string]string{">=1.36.0-0": "v1.36.0", ">=1.20 <1.31": "v1.30.0", "~1.34.2": "v1.34.99", "nonsense": ""} {
+		chart := archivetest.Chart(t, map[string]string{"Chart.yaml": "{apiVersion: v2, name: a, version: 1.0.0, kubeVersion: '" + constraint + "'}"})
+		result, err := inspect(chart, request{Name: "example", KubeVersion: "v1.34.0"})
+		if (err != nil) != (want == "") || err == nil && !strings.Contains(strings.Join(result.Warnings, ""), want) {
+			t.Error(constraint, result, err)
+		}
+	}
+}
+
+func TestARequiredForeignObjectIsAssumed(t *testing.T) {
+	own := `{{if not (lookup "batch/v1" "Job" .Release.Namespace "a")}}` + object("batch/v1", "Job", "") + `{{end}}`
+	login := `{{$s := lookup "v1" "Secret" .Release.Namespace "login"}}`
+	for use, want := range map[string]string{
+		login + `{{if not $s}}{{fail "absent"}}{{end}}`:                                   "Secret default/login",
+		login + `{{required "absent" $s.data.password | b64dec}}`:                         "Secret default/login",
+		login + `{{index $s.data "ca.crt" | b64dec}}{{index $s.data .Values.k | b64dec}}`: "Secret default/login",
+		`{{(index (lookup "v1" "Node" "" "").items 0).metadata.name}}`:                    "any Node",
+	} {
+		result, err := inspected(t, own+"# "+use, node{"k": "user"})
+		if err != nil || !strings.Contains(summary(result.Needs), "member Job") || !strings.Contains(strings.Join(result.Warnings, ""), want) {
+			t.Error(use, result, err)
+		}
+	}
+	if _, err := inspected(t, login+`{{$s.data.a}}{{required "set a host" .Values.host}}`, nil); err == nil || !strings.Contains(err.Error(), "set a host") {
+		t.Error(err)
+	}
+}

@@ -26,6 +26,8 @@ const (
 type survey struct {
 	chart  *archive.Chart
 	sample request
+	// assumed has the answers without which the chart does not render.
+	assumed map[lookup]node
 
 	manifests           [][]manifest.Object
 	crds                map[manifest.ID]manifest.Object
@@ -102,6 +104,9 @@ func (s *survey) render(values map[string]any, apis render.APIs, revision int, l
 	funcs["lookup"] = func(apiVersion, kind, namespace, name string) node {
 		query := lookup{apiVersion, kind, namespace, name}
 		s.lookups = append(s.lookups, query)
+		if answer, isAssumed := s.assumed[query]; isAssumed {
+			return answer
+		}
 		return query.answer(live)
 	}
 	rendered, err := renderer.Render(funcs)

@@ -49,12 +49,18 @@ func (r *run) takeOver(theirs helmRelease) (next record.Record, err error) {
 	if paths := r.valuesUnlike(theirs); len(paths) > 0 {
 		return next, r.refuseAdoption("has other values at "+listed(paths), "copy them from `helm get values` into the spec")
 	}
+	r.applied = indexOf(theirs.objects)
 	if next, err = r.revise(record.Record{}, set.Takeover, max(r.helm.revision, r.lastRevision())); err != nil {
 		return next, err
 	}
 	// Helm stores no subcharts and no post-renderer, so only the result shows whether those are the same.
-	if fields := changedFields(next.Objects, indexOf(theirs.objects), r.live.ownedBy(r.owner)); len(fields) > 0 {
-		return next, r.refuseAdoption("differs from the rendered chart in "+listed(fields), "upgrade it with Helm")
+	if fields := changedFields(next.Objects, r.applied, r.live.ownedBy(r.owner)); len(fields) > 0 {
+		remedy := "upgrade it with Helm"
+		if r.hasSorted {
+			remedy = "the chart calls `keys` or `values`, whose order is random in Helm and sorted here; " +
+				"if that is the cause, add `sortAlpha` to the chart; then " + remedy
+		}
+		return next, r.refuseAdoption("differs from the rendered chart in "+listed(fields), remedy)
 	}
 	if fields := editedFields(next.Objects, r.live.ownedBy(r.owner)); len(fields) > 0 {
 		return next, r.refuseAdoption("was edited in "+listed(fields), "put the edits into its values with `helm upgrade`")

@@ -1,6 +1,7 @@
 package release
 
 import (
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -81,6 +82,10 @@ func idsOf(objects []manifest.Object) (ids []manifest.ID) {
 
 // index has objects by their IDs.
 type index = map[manifest.ID]manifest.Object
+
+func sortedIDs(objects index) []manifest.ID {
+	return slices.SortedFunc(maps.Keys(objects), func(a, b manifest.ID) int { return strings.Compare(a.String(), b.String()) })
+}
 
 func indexOf(objects []manifest.Object) index {
 	all := index{}

@@ -37,6 +37,10 @@ type run struct {
 	crds []render.CRD
 	// hasRendered is true if a further round would repeat a render.
 	hasRendered bool
+	// hasSorted is true if Helm may render the same chart in another order.
+	hasSorted bool
+	// applied has the manifest of Helm during its takeover.
+	applied index
 }
 
 // Release returns the objects and the status of an owner's release.

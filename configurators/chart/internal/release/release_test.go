@@ -61,6 +61,11 @@ func TestChanges(t *testing.T) {
 		}},
 		"adopted":                 {third, func(w *world) { w.handToHelm(3, "deployed", tree{"size": 1}) }},
 		"adopted with an upgrade": {third, func(w *world) { w.handToHelm(2, "failed", nil); w.owner.Annotations[adoptAnnotation] = "2" }},
+		"adopted with a test that has a random name": {installed, func(w *world) {
+			w.publish(files{"templates/test.yaml": `{apiVersion: batch/v1, kind: Job, metadata: {name: "a-{{ randAlpha 5 | lower }}", annotations: {helm.sh/hook: test}}}`})
+			w.forbidden = "Job"
+			w.handToHelm(1, "deployed", nil)
+		}},
 		"overwritten by Helm": {second, func(w *world) {
 			w.helmWrites(1, "deployed", nil)
 			w.fails(adoptAnnotation + "=1")
@@ -111,6 +116,11 @@ func TestRefusals(t *testing.T) {
 			w.run(second)
 			w.handToHelm(2, "deployed", sorted(w.owner.Spec).(tree))
 			w.objects["Deployment b"].At("spec").(tree)["template"] = tree{"image": "hunter22", "policy": "Always", "resources": tree{"cpu": "500m"}}
+		},
+		"team/a .spec.args[0], Deployment.apps team/a .spec.args[1]; the chart calls `keys`": func(w *world) {
+			w.publish(files{"templates/web.yaml": `{apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {args: {{ keys (dict "a" 1 "b" 2) | toJson }} }}`})
+			w.objects["Deployment a"].Content["spec"] = tree{"args": []any{"b", "a"}}
+			w.handToHelm(1, "deployed", nil)
 		},
 		"unreadable Secret": func(w *world) { w.handToHelm(1, "deployed", nil); delete(w.objects["Secret helm"].Content, "data") },
 		`resources: [configmaps], namespaces: ["team"], verbs: [get, apply, delete, watch]`: func(w *world) {

@@ -42,12 +42,25 @@ func (r *run) render(next record.Record, isNew bool) (record.Record, error) {
 	var drawn generated.State
 	var guard passwordGuard
 	rendered, seen, err := env.Render(renderer, func(pass environment.Pass) (rendered manifest.Manifest, err error) {
-		rendered, drawn, err = generated.Render(r.readingAhead(next, guard.around(pass)), generated.Options{
+		options := generated.Options{
 			State: next.Generated, Chart: r.chart.Digest, Now: r.now, NewRevision: isNew,
-			Live: r.recoverable(next), Unchanged: isNew && next.Event == set.Takeover,
-		})
+			Live: r.recoverable(next), Skips: r.setInput(next).Skips, Unchanged: isNew && next.Event == set.Takeover,
+		}
+		keeper := retainer{
+			owner: r.owner, live: r.live, env: env, previous: indexOf(withoutHooks(next.Objects)), trial: new(passwordGuard).around(pass), options: options,
+		}
+		draw := func() {
+			rendered, drawn, err = generated.Render(r.readingAhead(next, keeper.around(guard.around(pass))), options)
+		}
+		draw()
+		if created := r.createdIn(next.Revision, keeper.retained); err == nil && options.Unchanged && len(created) > 0 {
+			// A takeover repeats a render that did not find these yet, and checksums depend on that.
+			env.Hide(created)
+			draw()
+		}
 		return rendered, err
 	})
+	r.hasSorted = renderer.HasSorted()
 	r.redactor.Add(slices.Concat(drawn.Secrets(), env.Secrets())...)
 	r.redactor.AddObjects(rendered.Objects...)
 	if err == nil {
@@ -61,6 +74,14 @@ func (r *run) render(next record.Record, isNew bool) (record.Record, error) {
 	next.Objects, next.Notes, next.Generated, next.Environment = rendered.Objects, r.redactor.Notes(rendered.Notes), drawn, seen
 	next.Secrets = hiddenByHost(next, r.owner, slices.Concat(drawn.Secrets(), r.values.Secrets))
 	return next, err
+}
+
+// createdIn selects the retained objects that a revision had rendered before its takeover.
+func (r *run) createdIn(revision int, retained []manifest.Object) []manifest.ID {
+	if r.applied == nil && revision == 1 {
+		return idsOf(retained)
+	}
+	return slices.DeleteFunc(idsOf(retained), func(id manifest.ID) bool { return r.applied[id].Content == nil })
 }
 
 // releaseOf gives a repeated installation the number 1, because charts test that instead of IsInstall.
@@ -107,7 +128,7 @@ func (r *run) recoverable(previous record.Record) func([]manifest.ID) ([]manifes
 		}
 		err = r.live.read(named, nil)
 		owned := r.live.ownedBy(r.owner)
-		for _, id := range slices.SortedFunc(maps.Keys(owned), func(a, b manifest.ID) int { return strings.Compare(a.String(), b.String()) }) {
+		for _, id := range sortedIDs(owned) {
 			nameless := manifest.ID{Group: id.Group, Kind: id.Kind, Namespace: id.Namespace}
 			if known[id].Content == nil && (slices.Contains(ids, id) || slices.Contains(ids, nameless)) {
 				found = append(found, owned[id])

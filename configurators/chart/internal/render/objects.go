@@ -49,6 +49,21 @@ func (r *Renderer) objects(files map[string]string) ([]manifest.Object, error) {
 	return append(ordinary, hooks...), nil
 }
 
+// Insert adds copies of ordinary objects to those of a render, in the order of installation.
+func Insert(objects, further []manifest.Object) []manifest.Object {
+	for _, object := range further {
+		at := slices.IndexFunc(objects, func(other manifest.Object) bool {
+			return isHook(other) || cmp.Or(byInstallOrder(other, object), cmp.Compare(other.Source, object.Source)) > 0
+		})
+		if at < 0 {
+			at = len(objects)
+		}
+		object.Content = copier{}.table(object.Content)
+		objects = slices.Insert(objects, at, object)
+	}
+	return objects
+}
+
 func (r *Renderer) parseFiles(files map[string]string) (all []manifest.Object, err error) {
 	for _, source := range slices.Sorted(maps.Keys(files)) {
 		if strings.HasSuffix(source, notesFile) {

@@ -42,6 +42,7 @@ type Renderer struct {
 	// defined has the APIs of crds/, and apis those that templates see.
 	defined, apis APIs
 	asked         map[string]bool
+	hasSorted     bool
 	// parsed has the last output of each template. Most of them are equal in every render.
 	parsed map[string]parsedFile
 }
@@ -89,7 +90,7 @@ func mark(chart *v2.Chart, done map[*v2.Chart]bool) {
 
 // Render executes the templates. The functions replace those of Helm. An error may quote values.
 func (r *Renderer) Render(funcs template.FuncMap) (manifest.Manifest, error) {
-	all := template.FuncMap{"keys": sortedKeys, "values": sortedValues, MissingPasswords: slices.Clone[[]string]}
+	all := template.FuncMap{"keys": r.sortedKeys, "values": r.sortedValues, MissingPasswords: slices.Clone[[]string]}
 	maps.Copy(all, generated.IgnoreMarks())
 	maps.Copy(all, funcs)
 	release := r.options.Release
@@ -117,18 +118,22 @@ func (r *Renderer) Render(funcs template.FuncMap) (manifest.Manifest, error) {
 // Values returns a copy of .Values.
 func (r *Renderer) Values() map[string]any { return copier{}.table(r.values) }
 
+// HasSorted reports whether a template got a list whose order is random in Helm.
+func (r *Renderer) HasSorted() bool { return r.hasSorted }
+
 // sortedKeys and sortedValues replace functions that return Go's random order of a map.
-func sortedKeys(tables ...map[string]any) []string {
+func (r *Renderer) sortedKeys(tables ...map[string]any) []string {
 	keys := []string{}
 	for _, table := range tables {
+		r.hasSorted = r.hasSorted || len(table) > 1
 		keys = append(keys, slices.Sorted(maps.Keys(table))...)
 	}
 	return keys
 }
 
-func sortedValues(table map[string]any) []any {
+func (r *Renderer) sortedValues(table map[string]any) []any {
 	values := []any{}
-	for _, key := range sortedKeys(table) {
+	for _, key := range r.sortedKeys(table) {
 		values = append(values, table[key])
 	}
 	return values

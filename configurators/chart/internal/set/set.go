@@ -114,6 +114,12 @@ func Build(in Input) (Result, error) {
 	return Result{set, progress, requests, release.warnings, len(progress.pending()) == 0}, cmp.Or(errBefore, errAfter)
 }
 
+// Skips reports whether an object is a test or a skipped hook.
+func (in Input) Skips(rendered manifest.Object) bool {
+	o := objectOf(rendered, in.SkipHooks)
+	return o.isHook() && len(o.events) == 0
+}
+
 // Unsupported returns the events that SkipHooks must list for these objects.
 func Unsupported(objects []manifest.Object) []string {
 	var events []string
