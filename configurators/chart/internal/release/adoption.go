@@ -53,6 +53,10 @@ func (r *run) takeOver(theirs helmRelease) (next record.Record, err error) {
 	if next, err = r.revise(record.Record{}, set.Takeover, max(r.helm.revision, r.lastRevision())); err != nil {
 		return next, err
 	}
+	// Against the render itself, only the tidying makes a difference.
+	if fields := changedFields(next.Objects, indexOf(withoutHooks(next.Objects)), r.live.ownedBy(r.owner)); len(fields) > 0 {
+		return next, r.refuseAdoption("repeats an item of a list, whose removal rolls Pods, in "+listed(fields), "remove it with `helm upgrade`")
+	}
 	// Helm stores no subcharts and no post-renderer, so only the result shows whether those are the same.
 	if fields := changedFields(next.Objects, r.applied, r.live.ownedBy(r.owner)); len(fields) > 0 {
 		remedy := "upgrade it with Helm"
@@ -63,7 +67,7 @@ func (r *run) takeOver(theirs helmRelease) (next record.Record, err error) {
 		return next, r.refuseAdoption("differs from the rendered chart in "+listed(fields), remedy)
 	}
 	if fields := editedFields(next.Objects, r.live.ownedBy(r.owner)); len(fields) > 0 {
-		return next, r.refuseAdoption("was edited in "+listed(fields), "put the edits into its values with `helm upgrade`")
+		return next, r.refuseAdoption("was edited, or the server has dropped a field, in "+listed(fields), "correct its values with `helm upgrade`")
 	}
 	return next, nil
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"configurator.dev/chart/internal/manifest"
+	"configurator.dev/chart/internal/set"
 	"configurator.dev/sdk/quantities"
 )
 
@@ -34,7 +35,7 @@ func changedFields(objects []manifest.Object, applied, owned index) (fields []st
 		live, exists := owned[object.ID]
 		_, wasApplied := applied[object.ID]
 		if exists {
-			for _, path := range changedPaths("", storedForm(object), storedForm(applied[object.ID]), live.Content) {
+			for _, path := range changedPaths("", storedForm(set.Tidied(object)), storedForm(applied[object.ID]), live.Content) {
 				fields = append(fields, object.ID.String()+" "+path)
 			}
 		} else if !wasApplied && object.ID.Kind != "Job" && object.ID.Kind != "Namespace" {
@@ -49,7 +50,7 @@ func editedFields(objects []manifest.Object, owned index) (fields []string) {
 	for _, object := range withoutHooks(objects) {
 		var paths []string
 		if live, exists := owned[object.ID]; exists && object.ID.Group == "apps" {
-			paths = changedPaths(".spec.template", object.At("spec", "template"), nil, live.At("spec", "template"))
+			paths = changedPaths(".spec.template", set.Tidied(object).At("spec", "template"), nil, live.At("spec", "template"))
 		} else if exists && object.ID.Kind == "Secret" {
 			paths = changedPaths(".data", storedForm(object)["data"], nil, live.At("data"))
 		}

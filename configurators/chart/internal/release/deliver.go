@@ -37,6 +37,9 @@ func (r *run) deliver(next record.Record) error {
 			return err
 		}
 	}
+	if len(r.skipped) > 0 {
+		r.output.Event(configurator.EventWarning, "ObjectSkipped", r.redactor.Message(listed(r.skipped)))
+	}
 	for _, warning := range built.Warnings {
 		r.output.Event(configurator.EventWarning, warning.Reason, warning.Message)
 	}
@@ -84,7 +87,7 @@ func (r *run) build(next record.Record) (set.Result, error) {
 	}
 	follow := set.Wanted(input)
 	var survey []manifest.Object
-	input.Adopt = slices.ContainsFunc(ordinary, func(object manifest.Object) bool {
+	input.Adopt = r.hasHelmIntervened() || slices.ContainsFunc(ordinary, func(object manifest.Object) bool {
 		live, exists := owned[object.ID]
 		return exists && !isMember(live)
 	})

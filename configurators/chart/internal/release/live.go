@@ -119,6 +119,10 @@ func (l *live) require(ids []manifest.ID) error {
 		kind, _ := l.kinds.preferred(id)
 		namespace := cmp.Or(id.Namespace, "*")
 		rules[fmt.Sprintf("{apiGroups: [%q], resources: [%s], namespaces: [%q], verbs: [get, apply, delete, watch]}", id.Group, kind.Plural, namespace)] = true
+		if id.Group == "rbac.authorization.k8s.io" {
+			rules[fmt.Sprintf("{apiGroups: [%q], resources: [roles, clusterroles], subresources: [bind, escalate], namespaces: [%q], verbs: [create]} "+
+				"(with which a spec can grant any permission there)", id.Group, namespace)] = true
+		}
 		refusal = l.refused[id]
 	}
 	if len(rules) == 0 {

@@ -39,6 +39,8 @@ type run struct {
 	hasRendered bool
 	// hasSorted is true if Helm may render the same chart in another order.
 	hasSorted bool
+	// skipped describes the documents that the render has dropped.
+	skipped []string
 	// applied has the manifest of Helm during its takeover.
 	applied index
 }

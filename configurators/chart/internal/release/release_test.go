@@ -20,20 +20,24 @@ const (
 	extraConfigMap           = `{"extra": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "b"}}}`
 )
 
+var repeatedVariable = files{"templates/web.yaml": `{apiVersion: apps/v1, kind: Deployment, metadata: {name: a},
+  spec: {template: {env: [{name: A, value: a}, {name: A, value: b}]}}}`}
+
 // Each change follows an installation. It must keep the password, and leave a release that needs no write and no chart.
 func TestChanges(t *testing.T) {
 	for name, c := range map[string]struct {
 		notes  string
 		change func(*world)
 	}{
-		"any annotation":           {installed, func(w *world) { w.owner.Annotations["x"] = "y" }},
-		"server version":           {installed, func(w *world) { w.fake.ServerVersion = "v1.35.0" }},
-		"upgrade annotation":       {second, func(w *world) { w.owner.Annotations[upgradeAnnotation] = "1" }},
-		"spec":                     {second, func(w *world) { w.owner.Spec = `{"size": 2}` }},
-		"parameter":                {second, func(w *world) { w.fake.Input.Context.Parameters = `{"values": {"size": 2}}` }},
-		"canary rolled back":       {third, func(w *world) { w.publish(files{"templates/secret.yaml": ""}); w.run(second); w.publish(nil) }},
-		"lost record":              {installed, func(w *world) { clear(w.fake.Secrets) }},
-		"lost record and new spec": {second, func(w *world) { clear(w.fake.Secrets); w.owner.Spec = `{"size": 2}` }},
+		"any annotation":                      {installed, func(w *world) { w.owner.Annotations["x"] = "y" }},
+		"server version":                      {installed, func(w *world) { w.fake.ServerVersion = "v1.35.0" }},
+		"upgrade annotation":                  {second, func(w *world) { w.owner.Annotations[upgradeAnnotation] = "1" }},
+		"spec":                                {second, func(w *world) { w.owner.Spec = `{"size": 2}` }},
+		"parameter":                           {second, func(w *world) { w.fake.Input.Context.Parameters = `{"values": {"size": 2}}` }},
+		"canary rolled back":                  {third, func(w *world) { w.publish(files{"templates/secret.yaml": ""}); w.run(second); w.publish(nil) }},
+		"lost record":                         {installed, func(w *world) { clear(w.fake.Secrets) }},
+		"lost record and new spec":            {second, func(w *world) { clear(w.fake.Secrets); w.owner.Spec = `{"size": 2}` }},
+		"lost record and a repeated variable": {second, func(w *world) { w.publish(repeatedVariable); w.run(second); clear(w.fake.Secrets) }},
 		"outdated record": {third, func(w *world) {
 			backup := maps.Clone(w.fake.Secrets)
 			w.owner.Spec = `{"size": 2}`
@@ -70,6 +74,7 @@ func TestChanges(t *testing.T) {
 			w.helmWrites(1, "deployed", nil)
 			w.fails(adoptAnnotation + "=1")
 			w.owner.Annotations[adoptAnnotation] = "1"
+			w.equal(w.run(second).Desired.Entries[0].OnExisting, configurator.OnExistingAdopt)
 		}},
 		"uninstalled by Helm": {installed, func(w *world) {
 			w.handToHelm(1, "deployed", nil)
@@ -110,7 +115,7 @@ func TestRefusals(t *testing.T) {
 			w.objects["Deployment a"].At("spec").(tree)["patched"] = "hunter22"
 			w.handToHelm(1, "deployed", nil)
 		},
-		"edited in Deployment.apps team/b .spec.template.image;": func(w *world) {
+		"dropped a field, in Deployment.apps team/b .spec.template.image;": func(w *world) {
 			w.owner.Spec = `{"extra": {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "b"},
 				"spec": {"template": {"image": "a", "policy": "", "tty": false, "resources": {"cpu": 0.5}}}}}`
 			w.run(second)
@@ -121,6 +126,15 @@ func TestRefusals(t *testing.T) {
 			w.publish(files{"templates/web.yaml": `{apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {args: {{ keys (dict "a" 1 "b" 2) | toJson }} }}`})
 			w.objects["Deployment a"].Content["spec"] = tree{"args": []any{"b", "a"}}
 			w.handToHelm(1, "deployed", nil)
+		},
+		"repeats an item": func(w *world) {
+			w.publish(repeatedVariable)
+			w.objects["Deployment a"].Content["spec"] = tree{"template": tree{"env": []tree{{"name": "A", "value": "a"}, {"name": "A", "value": "b"}}}}
+			w.handToHelm(1, "deployed", nil)
+		},
+		"subresources: [bind, escalate]": func(w *world) {
+			w.serve("rbac.authorization.k8s.io", "ClusterRole")
+			w.owner.Spec, w.forbidden = `{"extra": {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": "b"}}}`, "ClusterRole"
 		},
 		"unreadable Secret": func(w *world) { w.handToHelm(1, "deployed", nil); delete(w.objects["Secret helm"].Content, "data") },
 		`resources: [configmaps], namespaces: ["team"], verbs: [get, apply, delete, watch]`: func(w *world) {
@@ -266,9 +280,19 @@ func TestAReplacedGeneratedValueGivesAWarning(t *testing.T) {
 	w.equal(events[len(events)-1].Reason, "GeneratedValueReplaced")
 	w.equal(len(w.run(second).Events), 0)
 	w.equal(len(w.owner.Status.Warnings), 1)
+	w.equal(w.warns("but no certificate"), true)
 	w.owner.Spec = `{}`
 	w.run(third)
 	w.equal(len(w.owner.Status.Warnings), 0)
+}
+
+func TestADroppedDocumentGivesAnEvent(t *testing.T) {
+	for _, metadata := range []string{"{name: a}", "{name: b, annotations: {helm.sh/hook: pre-instal}}"} {
+		w := newWorld(t, files{"templates/b.yaml": "{apiVersion: v1, kind: Secret, metadata: " + metadata + "}"})
+		events := w.run(installed).Events
+		w.equal(len(events), 1)
+		w.equal(strings.Contains(events[0].Message, "templates/b.yaml"), true)
+	}
 }
 
 func TestOnlyADeletionRemovesTheRecord(t *testing.T) {

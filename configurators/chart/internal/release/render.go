@@ -60,7 +60,7 @@ func (r *run) render(next record.Record, isNew bool) (record.Record, error) {
 		}
 		return rendered, err
 	})
-	r.hasSorted = renderer.HasSorted()
+	r.hasSorted, r.skipped = renderer.HasSorted(), renderer.Skipped()
 	r.redactor.Add(slices.Concat(drawn.Secrets(), env.Secrets())...)
 	r.redactor.AddObjects(rendered.Objects...)
 	if err == nil {

@@ -84,7 +84,7 @@ func statusOf(owner *Owner, next record.Record, served kinds, now time.Time) sta
 }
 
 func replacedWarning(next record.Record) string {
-	return fmt.Sprintf("revision %d has replaced a generated value in %s; if you need the old one, return to the previous chart and values",
+	return fmt.Sprintf("revision %d has replaced a generated value in %s; the previous chart and values bring back a password, but no certificate or private key",
 		next.Revision, listed(next.Generated.Replaced))
 }
 

@@ -24,11 +24,13 @@ func (r *Renderer) objects(files map[string]string) ([]manifest.Object, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.skipped = nil
 	defined := DefinedBy(all)
 	var ordinary, hooks []manifest.Object
 	positions := map[manifest.ID]int{}
 	for _, object := range all {
 		if isHook(object) && !knownEvents(object.Annotation(hookAnnotation)) {
+			r.skip(object, "its annotation "+hookAnnotation+" has an unknown event")
 			continue
 		}
 		if err := r.identify(&object, defined); err != nil {
@@ -38,6 +40,7 @@ func (r *Renderer) objects(files map[string]string) ([]manifest.Object, error) {
 			hooks = append(hooks, object)
 		} else if position, repeated := positions[object.ID]; repeated {
 			// Helm applies both with one field manager, so the last one remains.
+			r.skip(ordinary[position], object.Source+" repeats its name")
 			ordinary[position] = object
 		} else {
 			positions[object.ID] = len(ordinary)
@@ -48,6 +51,13 @@ func (r *Renderer) objects(files map[string]string) ([]manifest.Object, error) {
 	slices.SortStableFunc(hooks, byInstallOrder)
 	return append(ordinary, hooks...), nil
 }
+
+func (r *Renderer) skip(object manifest.Object, cause string) {
+	r.skipped = append(r.skipped, fmt.Sprintf("the %s in %s is skipped, because %s", object.ID.Kind, object.Source, cause))
+}
+
+// Skipped describes the documents that the last render has dropped, as Helm does.
+func (r *Renderer) Skipped() []string { return r.skipped }
 
 // Insert adds copies of ordinary objects to those of a render, in the order of installation.
 func Insert(objects, further []manifest.Object) []manifest.Object {

@@ -43,6 +43,7 @@ type Renderer struct {
 	defined, apis APIs
 	asked         map[string]bool
 	hasSorted     bool
+	skipped       []string
 	// parsed has the last output of each template. Most of them are equal in every render.
 	parsed map[string]parsedFile
 }

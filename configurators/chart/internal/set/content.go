@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"configurator.dev/chart/internal/manifest"
 )
 
 const timeToLive = "ttlSecondsAfterFinished"
@@ -31,6 +33,14 @@ func (r *release) content(o *object, run string) map[string]any {
 		delete(child(content, "spec"), timeToLive)
 	}
 	return content
+}
+
+// Tidied returns a workload without the nulls and duplicates that its entry omits, and any other object as it is.
+func Tidied(rendered manifest.Object) manifest.Object {
+	if o := objectOf(rendered, nil); o.isWorkload() {
+		rendered.Content = tidy(o.Content, "", o).(map[string]any)
+	}
+	return rendered
 }
 
 func child(parent map[string]any, name string) map[string]any {
