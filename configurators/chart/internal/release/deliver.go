@@ -61,8 +61,7 @@ func (r *run) deliver(next record.Record) error {
 }
 
 // hold returns the stored set, which the host needs to start an undo, and to report a suspension.
-func (r *run) hold(course course) error {
-	shown, obstacle := statusOnHold(r.owner, course)
+func (r *run) hold(shown status, obstacle obstacle) error {
 	if r.stored.State == record.Intact {
 		built, err := r.build(r.stored.Record)
 		if err != nil {

@@ -73,13 +73,18 @@ func (r *run) release() error {
 		return err
 	}
 	if course == held || course == suspended {
-		return r.hold(course)
+		return r.hold(statusOnHold(r.owner, course))
 	}
 	if r.values, err = values.Read(r.cluster, r.owner.Namespace, r.parameters.values, r.owner.Spec); err != nil {
 		return err
 	}
 	for _, secret := range r.values.Secrets {
 		r.redactor.AddValues(secret)
+	}
+	if hook, isWorking, err := r.hookInTheWay(course); err != nil {
+		return err
+	} else if isWorking {
+		return r.hold(r.owner.Status, obstacle{reasonHooks, fmt.Sprintf("the next revision waits for the hook %s; to stop the hook, delete it", hook)})
 	}
 	next, err := r.nextRecord(course)
 	if err != nil {

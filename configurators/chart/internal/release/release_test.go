@@ -295,6 +295,28 @@ func TestADroppedDocumentGivesAnEvent(t *testing.T) {
 	}
 }
 
+func TestARevisionWaitsForTheRunningHookOfAnUpgrade(t *testing.T) {
+	for name, end := range map[string]func(*world){
+		"completed": func(w *world) {
+			w.objects["Job a"].Content["status"] = tree{"conditions": []tree{{"type": "Complete", "status": "True"}}}
+		},
+		"pending": func(w *world) { w.objects["Job a"].Content["status"] = tree{"active": 1, "ready": 0} },
+		"deleted": func(w *world) { delete(w.objects, "Job a") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, files{"templates/hook.yaml": `{apiVersion: batch/v1, kind: Job, metadata: {name: a, annotations: {helm.sh/hook: pre-upgrade}}}`})
+			w.run(installed)
+			w.owner.Spec = `{"size": 2}`
+			w.run(second)
+			w.owner.Spec, w.objects["Job a"].Content["status"] = `{"size": 3}`, tree{"ready": 1}
+			w.equal(len(w.run(second).Requests), 0)
+			w.equal(strings.Contains(w.owner.Status.condition(gate).Message, "waits for the hook Job.batch team/a"), true)
+			end(w)
+			w.run(third)
+		})
+	}
+}
+
 func TestOnlyADeletionRemovesTheRecord(t *testing.T) {
 	w := newWorld(t, nil)
 	w.fake.Secrets[recordName] = "damaged"

@@ -3,6 +3,7 @@ package release
 import (
 	"fmt"
 
+	"configurator.dev/chart/internal/manifest"
 	"configurator.dev/chart/internal/record"
 	"configurator.dev/chart/internal/set"
 	configurator "configurator.dev/sdk"
@@ -36,6 +37,19 @@ func (r *run) nextRecord(course course) (record.Record, error) {
 		return r.revise(stored, eventAfter(stored, found), stored.Revision+1)
 	}
 	return r.render(stored, false)
+}
+
+// hookInTheWay returns the task of an upgrade, such as a migration, that a new revision would kill. An installation hands its tasks on.
+func (r *run) hookInTheWay(course course) (hook manifest.ID, isWorking bool, err error) {
+	stored := r.stored.Record
+	if course != proceed || stored.Event != set.Upgrade || stored.Progress.Current.Step == "" || stored.Digest == r.digest() {
+		return hook, false, nil
+	}
+	input := r.setInput(stored)
+	err = r.live.read(nil, set.Wanted(input))
+	input.Live = r.live.followed
+	hook, isWorking = set.Working(input)
+	return hook, isWorking, err
 }
 
 func (r *run) digest() string {

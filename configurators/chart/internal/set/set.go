@@ -6,6 +6,7 @@ package set
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 
 	"configurator.dev/chart/internal/manifest"
@@ -112,6 +113,21 @@ func Build(in Input) (Result, error) {
 	after, errAfter := release.deletionHooks(postDelete, last)
 	set.PreTerminate = append(before, after...)
 	return Result{set, progress, requests, release.warnings, len(progress.pending()) == 0}, cmp.Or(errBefore, errAfter)
+}
+
+// Working returns the task that the revision waits for, if it has a running Pod.
+func Working(in Input) (manifest.ID, bool) {
+	// Build reports the error.
+	release, _ := read(in)
+	for _, hook := range release.hooks {
+		live := in.Live[hook.ID]
+		ready, _ := live.At("status", "ready").(json.Number)
+		hasPod := ready != "" && ready != "0" || live.Text("status", "phase") == "Running"
+		if hasPod && release.outcome(hook, in.Progress.Current.Run) == running {
+			return hook.ID, true
+		}
+	}
+	return manifest.ID{}, false
 }
 
 // Skips reports whether an object is a test or a skipped hook.
