@@ -101,6 +101,7 @@ func (r *run) build(next record.Record) (set.Result, error) {
 	}
 	input.Live = maps.Clone(r.live.followed)
 	maps.Copy(input.Live, r.live.surveyed)
+	input.Overwritten = r.hasHelmIntervened() && slices.ContainsFunc(slices.Collect(maps.Values(input.Live)), isMember)
 	return set.Build(input)
 }
 

@@ -75,6 +75,8 @@ func TestChanges(t *testing.T) {
 			w.fails(adoptAnnotation + "=1")
 			w.owner.Annotations[adoptAnnotation] = "1"
 			w.equal(w.run(second).Desired.Entries[0].OnExisting, configurator.OnExistingAdopt)
+			w.run(second)
+			w.equal(w.objects["Secret a"].Annotation("configurator.dev/adoption"), "2")
 		}},
 		"uninstalled by Helm": {installed, func(w *world) {
 			w.handToHelm(1, "deployed", nil)
@@ -300,8 +302,9 @@ func TestARevisionWaitsForTheRunningHookOfAnUpgrade(t *testing.T) {
 		"completed": func(w *world) {
 			w.objects["Job a"].Content["status"] = tree{"conditions": []tree{{"type": "Complete", "status": "True"}}}
 		},
-		"pending": func(w *world) { w.objects["Job a"].Content["status"] = tree{"active": 1, "ready": 0} },
-		"deleted": func(w *world) { delete(w.objects, "Job a") },
+		"pending":   func(w *world) { w.objects["Job a"].Content["status"] = tree{"active": 1, "ready": 0} },
+		"overruled": func(w *world) { w.owner.Annotations[upgradeAnnotation] = "1" },
+		"deleted":   func(w *world) { delete(w.objects, "Job a") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, files{"templates/hook.yaml": `{apiVersion: batch/v1, kind: Job, metadata: {name: a, annotations: {helm.sh/hook: pre-upgrade}}}`})

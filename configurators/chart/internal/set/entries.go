@@ -2,6 +2,7 @@ package set
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"configurator.dev/chart/internal/manifest"
@@ -96,7 +97,12 @@ func (e *entries) keepTask(task *object) {
 
 func (e *entries) add(o *object, run string) *node {
 	n := &node{object: o, entry: e.options(o)}
-	n.entry.Name, n.entry.Content = nameOf("", o), kubernetes.Content(e.content(o, run))
+	content := e.content(o, run)
+	// A change would run an expired Job again.
+	if e.progress.Readopted > 0 && !o.isTransient() && !o.is("batch", "Job") {
+		child(child(content, "metadata"), "annotations")[adoptionAnnotation] = strconv.Itoa(e.progress.Readopted)
+	}
+	n.entry.Name, n.entry.Content = nameOf("", o), kubernetes.Content(content)
 	if o.isTransient() {
 		n.entry.Name = nameOf(transient+run+" ", o)
 	}

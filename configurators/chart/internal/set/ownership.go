@@ -14,6 +14,9 @@ const (
 	releaseNamespace = "meta.helm.sh/release-namespace"
 )
 
+// adoptionAnnotation makes the host remove the fields that Helm has added to a member.
+const adoptionAnnotation = "configurator.dev/adoption"
+
 // unclaimed returns the objects that the release may have left outside its set, and that it has not claimed yet.
 func (r *release) unclaimed(p Progress) []*object {
 	return slices.DeleteFunc(slices.Concat(r.ordinary, r.hooks), func(o *object) bool {

@@ -27,6 +27,8 @@ type Progress struct {
 	Filled map[string]bool `json:"filled,omitempty"`
 	// Claimed has the objects that the set may adopt.
 	Claimed map[string]bool `json:"claimed,omitempty"`
+	// Readopted is the last revision that has taken the members back from Helm.
+	Readopted int `json:"readopted,omitempty"`
 }
 
 type attempt struct {
@@ -58,7 +60,10 @@ func (r *release) begin() Progress {
 		before.Done, before.Claimed = maps.Clone(before.Done), maps.Clone(before.Claimed)
 		return before
 	}
-	p := Progress{Revision: r.Revision, Done: map[string]bool{}, Claimed: map[string]bool{}}
+	p := Progress{Revision: r.Revision, Done: map[string]bool{}, Claimed: map[string]bool{}, Readopted: before.Readopted}
+	if r.Overwritten {
+		p.Readopted = r.Revision
+	}
 	switch {
 	case r.Event == Takeover:
 	case r.Event == Install || before.Installing():

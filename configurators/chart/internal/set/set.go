@@ -39,7 +39,9 @@ type Input struct {
 	Live map[manifest.ID]manifest.Object
 	// Adopt takes over the objects that Helm has installed for this release.
 	Adopt bool
-	Rules []Rule
+	// Overwritten is true if Helm has written the members since the last build.
+	Overwritten bool
+	Rules       []Rule
 	// SkipHooks lists events, names of objects, and ends of the paths of templates.
 	SkipHooks []string
 	// Resource finds a served kind.
