@@ -9,8 +9,22 @@ use serde_json::{Value, json};
 
 use super::scene::{OWNERS, Objects, Scene, condition, helm, owner};
 
-/// Takes a release through its life, and then adopts one from Helm. The values `upgrade` must change a Pod template.
+/// Continues [`run_until_adopted`] with an upgrade and the deletion of the adopted release.
 pub async fn run(scene: &mut Scene, upgrade: &Value) -> Result<()> {
+    run_until_adopted(scene, upgrade).await?;
+    let of_helm = scene.objects().await?;
+    scene.apply("books", upgrade);
+    scene.deployed("books", 2).await?;
+    assert_same(
+        "the upgrade after the adoption",
+        &secrets(&of_helm),
+        &secrets(&scene.objects().await?),
+    );
+    delete(scene).await.map(drop)
+}
+
+/// Takes a release through its life, and then adopts one from Helm. The values `upgrade` must change a Pod template.
+pub async fn run_until_adopted(scene: &mut Scene, upgrade: &Value) -> Result<()> {
     scene.apply("books", &json!({}));
     let mut shown = scene.deployed("books", 1).await?.to_string();
     let installed = scene.objects().await?;
@@ -39,8 +53,7 @@ pub async fn run(scene: &mut Scene, upgrade: &Value) -> Result<()> {
             scene.until(&path, Value::is_null).await?;
         }
     }
-    adopt(scene, &installed, upgrade).await?;
-    delete(scene).await.map(drop)
+    adopt(scene, &installed).await
 }
 
 async fn annotate(scene: &mut Scene) -> Result<()> {
@@ -134,7 +147,7 @@ pub async fn delete(scene: &mut Scene) -> Result<Objects> {
     Ok(left)
 }
 
-async fn adopt(scene: &mut Scene, installed: &Objects, upgrade: &Value) -> Result<()> {
+async fn adopt(scene: &mut Scene, installed: &Objects) -> Result<()> {
     helm(&scene.cluster, "install", "-n shop books", &scene.chart)?;
     let of_helm = scene.objects().await?;
     assert_eq!(
@@ -147,14 +160,6 @@ async fn adopt(scene: &mut Scene, installed: &Objects, upgrade: &Value) -> Resul
     scene.deployed("books", 1).await?;
     assert_same("the adoption", &of_helm, &scene.objects().await?);
     assert_eq!(started_jobs(scene)?, jobs, "the adoption has run a hook");
-
-    scene.apply("books", upgrade);
-    scene.deployed("books", 2).await?;
-    assert_same(
-        "the upgrade after the adoption",
-        &secrets(&of_helm),
-        &secrets(&scene.objects().await?),
-    );
     Ok(())
 }
 

@@ -16,13 +16,15 @@ use self::scene::{OWNERS, Scene, condition, helm};
 use super::cluster::{Cluster, file};
 
 const EXAMPLE: &str = "configurators/chart/example";
+/// The example's hooks for an installation, an upgrade and a deletion.
+const HOOKS: &str = "prepare migrate announce prepare migrate export";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_example_passes_its_lifecycle_and_reports_bad_values() -> Result<()> {
     let mut scene = Scene::new(file(EXAMPLE), |_, _| Ok(())).await?;
-    lifecycle::run(&mut scene, &json!({"greeting": "Hello"})).await?;
-    let one_life = "prepare migrate announce prepare migrate export";
-    assert_eq!(started_jobs(&mut scene)?, [one_life; 2].join(" "));
+    lifecycle::run_until_adopted(&mut scene, &json!({"greeting": "Hello"})).await?;
+    let of_helm = "prepare migrate announce";
+    assert_eq!(started_jobs(&mut scene)?, format!("{HOOKS} {of_helm}"));
 
     let limits = json!({"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "films"}});
     let mistakes = [
@@ -44,7 +46,7 @@ async fn the_example_passes_its_lifecycle_and_reports_bad_values() -> Result<()>
             .until(&format!("{OWNERS}/{name}"), is_reported)
             .await?;
     }
-    assert!(secrets(&scene.objects().await?).is_empty());
+    assert_eq!(secrets(&scene.objects().await?).len(), 1);
 
     for (name, ..) in &mistakes {
         scene.apply(name, &json!({"replicas": 2}));
@@ -58,9 +60,9 @@ async fn the_example_passes_its_lifecycle_and_reports_bad_values() -> Result<()>
             "{notes}"
         );
     }
-    let both = Vec::from_iter(secrets(&scene.objects().await?).into_values());
+    let all = Vec::from_iter(secrets(&scene.objects().await?).into_values());
     for key in ["password", "session-key"] {
-        assert_ne!(both[0]["data"][key], both[1]["data"][key]);
+        assert_ne!(all[1]["data"][key], all[2]["data"][key]);
     }
 
     scene.kubectl("create configmap theme --from-literal=color=green");
@@ -128,18 +130,17 @@ fn publish(cluster: &Cluster, version: &str) -> Result<Value> {
         &format!("--version {version}"),
         &file(EXAMPLE),
     )?;
-    let name = format!("guestbook-{version}.tgz");
-    let archive = cluster.info.dir.join(&name);
-    cluster.kubectl(
-        &format!(
-            "create configmap {name} -n shop --from-file {}",
-            archive.display()
-        ),
-        "",
+    let archive = cluster.info.dir.join(format!("guestbook-{version}.tgz"));
+    let create = format!(
+        "create configmap chart --dry-run=client -o json --from-file=tgz={}",
+        archive.display()
     );
-    Ok(
-        json!({"configMap": {"name": name, "key": name}, "digest": guests::digest(&std::fs::read(archive)?)}),
-    )
+    cluster.kubectl(
+        "apply -n shop --server-side -f -",
+        &cluster.kubectl(&create, ""),
+    );
+    let digest = guests::digest(&std::fs::read(archive)?);
+    Ok(json!({"configMap": {"name": "chart", "key": "tgz"}, "digest": digest}))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -169,10 +170,7 @@ async fn each_hook_runs_once_although_the_host_is_killed_during_it() -> Result<(
     let left = lifecycle::delete(&mut scene).await?;
     let kinds = Vec::from_iter(left.values().map(|object| &object["kind"]));
     assert_eq!(kinds, ["PersistentVolumeClaim", "CustomResourceDefinition"]);
-    assert_eq!(
-        started_jobs(&mut scene)?,
-        "prepare migrate announce prepare migrate export"
-    );
+    assert_eq!(started_jobs(&mut scene)?, HOOKS);
     scene.stop("TERM")
 }
 
