@@ -1,6 +1,7 @@
 package generated
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -106,7 +107,7 @@ func substitutes(draws []draw) (pairs []string) {
 			pairs = append(pairs, d.Value, d.Pinned, expand(d.Value), d.Pinned)
 		}
 		if d.Superseded != "" {
-			pairs = append(pairs, expand(d.Superseded), d.Value)
+			pairs = append(pairs, expand(d.Superseded), cmp.Or(d.Pinned, d.Value))
 		}
 	}
 	return pairs

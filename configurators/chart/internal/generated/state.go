@@ -107,7 +107,7 @@ type value struct {
 	Draft bool `json:"draft,omitempty"`
 	// Pinned replaces Value after the render. It is a live password that is unsafe to give to a template.
 	Pinned string `json:"pinned,omitempty"`
-	// Superseded is a certificate before its renewal. Value replaces it where a lookup brings it back.
+	// Superseded is the value before a renewal or a regeneration. Value replaces it where a lookup brings it back.
 	Superseded string `json:"superseded,omitempty"`
 }
 

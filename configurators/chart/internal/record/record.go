@@ -19,6 +19,9 @@ type Record struct {
 	// Digest covers the chart, the values and the annotation that asks for an upgrade.
 	Digest string `json:"digest"`
 	Chart  Chart  `json:"chart"`
+	// Upgrade and Regenerate are the annotations of these names that the record accounts for.
+	Upgrade    string `json:"upgrade,omitempty"`
+	Regenerate string `json:"regenerate,omitempty"`
 
 	Objects []manifest.Object `json:"objects,omitempty"`
 	// Notes is the text of NOTES.txt, without secrets.

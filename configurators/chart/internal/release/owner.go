@@ -13,12 +13,13 @@ import (
 
 // The annotations of an owner. The host acts on those of configurator.dev.
 const (
-	upgradeAnnotation = "chart.configurator.dev/upgrade"
-	adoptAnnotation   = "chart.configurator.dev/adopt"
-	rebuildAnnotation = "chart.configurator.dev/rebuild"
-	undoAnnotation    = "configurator.dev/undo"
-	suspendAnnotation = "configurator.dev/suspend-set"
-	abandonAnnotation = "configurator.dev/abandon-set"
+	upgradeAnnotation    = "chart.configurator.dev/upgrade"
+	adoptAnnotation      = "chart.configurator.dev/adopt"
+	rebuildAnnotation    = "chart.configurator.dev/rebuild"
+	regenerateAnnotation = "chart.configurator.dev/regenerate"
+	undoAnnotation       = "configurator.dev/undo"
+	suspendAnnotation    = "configurator.dev/suspend-set"
+	abandonAnnotation    = "configurator.dev/abandon-set"
 )
 
 // Owner is the watched object, which stands for one release.

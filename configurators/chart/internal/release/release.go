@@ -39,6 +39,8 @@ type run struct {
 	hasRendered bool
 	// hasSorted is true if Helm may render the same chart in another order.
 	hasSorted bool
+	// regenerated has the new values that the owner has asked for.
+	regenerated []string
 	// skipped describes the documents that the render has dropped.
 	skipped []string
 	// applied has the manifest of Helm during its takeover.
@@ -84,13 +86,15 @@ func (r *run) release() error {
 	if hook, isWorking, err := r.hookInTheWay(course); err != nil {
 		return err
 	} else if isWorking {
-		return r.hold(r.owner.Status, obstacle{reasonHooks, fmt.Sprintf("the next revision waits for the hook %s; to stop the hook, delete it", hook)})
+		return r.hold(r.owner.Status, obstacle{reasonHooks,
+			fmt.Sprintf("the next revision waits for the hook %s; to stop the hook, change the annotation %s", hook, upgradeAnnotation)})
 	}
 	next, err := r.nextRecord(course)
 	if err != nil {
 		return err
 	}
 	next.Owner, next.Configurator = r.owner.UID, r.configurator
+	next.Upgrade, next.Regenerate = r.owner.Annotations[upgradeAnnotation], r.owner.Annotations[regenerateAnnotation]
 	if next.Undo.Inputs != r.inputs {
 		next.Undo = record.Undo{Inputs: r.inputs, Spent: r.owner.Annotations[undoAnnotation]}
 	}

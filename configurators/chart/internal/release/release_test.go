@@ -314,6 +314,7 @@ func TestARevisionWaitsForTheRunningHookOfAnUpgrade(t *testing.T) {
 			w.owner.Spec, w.objects["Job a"].Content["status"] = `{"size": 3}`, tree{"ready": 1}
 			w.equal(len(w.run(second).Requests), 0)
 			w.equal(strings.Contains(w.owner.Status.condition(gate).Message, "waits for the hook Job.batch team/a"), true)
+			w.objects["Job a"].Content["status"] = tree{"ready": 1}
 			end(w)
 			w.run(third)
 		})

@@ -69,7 +69,8 @@ func (r *run) render(next record.Record, isNew bool) (record.Record, error) {
 	if err == nil && releaseOf(r.owner, next).IsUpgrade {
 		before := r.live.ownedBy(r.owner)
 		maps.Copy(before, indexOf(next.Objects))
-		err = guard.check(rendered.Objects, before, drawn.Secrets())
+		unasked := slices.DeleteFunc(drawn.Secrets(), func(secret string) bool { return slices.Contains(r.regenerated, secret) })
+		err = guard.check(rendered.Objects, before, unasked)
 	}
 	next.Objects, next.Notes, next.Generated, next.Environment = rendered.Objects, r.redactor.Notes(rendered.Notes), drawn, seen
 	next.Secrets = hiddenByHost(next, r.owner, slices.Concat(drawn.Secrets(), r.values.Secrets))

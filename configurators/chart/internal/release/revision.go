@@ -15,7 +15,7 @@ func (r *run) nextRecord(course course) (record.Record, error) {
 	if course == begin {
 		return r.begin()
 	}
-	isChanged := stored.Digest != r.digest()
+	isChanged := r.isChanged()
 	mayBeInstalling := isChanged && stored.Event == set.Install && !last.showsDeployed(stored.Revision)
 	found := present
 	// After a failure, objects may have left the set, as they do when it is abandoned.
@@ -42,7 +42,8 @@ func (r *run) nextRecord(course course) (record.Record, error) {
 // hookInTheWay returns the task of an upgrade, such as a migration, that a new revision would kill. An installation hands its tasks on.
 func (r *run) hookInTheWay(course course) (hook manifest.ID, isWorking bool, err error) {
 	stored := r.stored.Record
-	if course != proceed || stored.Event != set.Upgrade || stored.Progress.Current.Step == "" || stored.Digest == r.digest() {
+	if course != proceed || stored.Event != set.Upgrade || stored.Progress.Current.Step == "" || !r.isChanged() ||
+		stored.Upgrade != r.owner.Annotations[upgradeAnnotation] {
 		return hook, false, nil
 	}
 	input := r.setInput(stored)
@@ -50,6 +51,11 @@ func (r *run) hookInTheWay(course course) (hook manifest.ID, isWorking bool, err
 	input.Live = r.live.followed
 	hook, isWorking = set.Working(input)
 	return hook, isWorking, err
+}
+
+// isChanged reports whether the inputs call for a new revision.
+func (r *run) isChanged() bool {
+	return r.stored.Record.Digest != r.digest() || len(r.owner.keysToRegenerate(r.stored.Record)) > 0
 }
 
 func (r *run) digest() string {
@@ -61,7 +67,13 @@ func (r *run) revise(previous record.Record, event set.Event, number int) (recor
 	next := previous
 	next.Event, next.Revision, next.Digest, next.Helm.Uninstalled = event, number, r.digest(), false
 	next.Chart = record.Chart{Name: r.chart.Name, Version: r.chart.Version, AppVersion: r.chart.AppVersion}
-	return r.render(next, true)
+	keys := r.owner.keysToRegenerate(previous)
+	next.Generated, r.regenerated = previous.Generated.Regenerated(keys, r.provides)
+	next, err := r.render(next, true)
+	if err != nil {
+		return next, err
+	}
+	return next, checkRegenerated(keys, previous, next)
 }
 
 // begin adopts Helm's release, installs the chart, or rebuilds a lost record.
