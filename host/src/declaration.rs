@@ -108,6 +108,7 @@ pub fn check(
     flows: &FlowSet,
 ) -> Result<Configurator, DeclarationError> {
     check_readable(resource)?;
+    let resource = &resource.clone().resolved();
     let spec = &resource.spec;
     let key = resource.key();
     let name = &key.name;

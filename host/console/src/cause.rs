@@ -35,6 +35,7 @@ pub(crate) enum Cause {
     Degraded,
     MemberNotReady,
     SetHeld,
+    Undone,
     Interrupted,
     Approval,
     Overridden,
@@ -158,6 +159,7 @@ impl Cause {
             Self::Degraded => "Configurator degraded",
             Self::MemberNotReady => "Member not ready",
             Self::SetHeld => "Set needs a decision",
+            Self::Undone => "Held by an undo",
             Self::Interrupted => "Work interrupted",
             Self::Approval => "Waiting for approval",
             Self::Overridden => "Manifest overridden",
@@ -225,6 +227,9 @@ impl Cause {
             }
             Self::SetHeld => {
                 "Confirm the prune, change the termination policy or undo the external change, as the message says."
+            }
+            Self::Undone => {
+                "The members differ from what the owner asks for. Correct the owner, or run `configurator undo --release --yes` for it."
             }
             Self::Interrupted => {
                 "Resume the work on the object's page, or start over with `configurator flow restart`."

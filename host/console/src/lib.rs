@@ -18,6 +18,7 @@ mod pages;
 mod problems;
 pub mod queries;
 mod reader;
+mod remarks;
 mod resends;
 mod route;
 mod server;

@@ -15,7 +15,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use crate::cause::{Cause, Finding};
 use crate::queries::hosts;
 use crate::queries::machines::{awaits_approval, leaves};
-use crate::queries::sets::{configurator_of, owner_of};
+use crate::queries::sets::{configurator_of, hold_of, owner_of};
 use crate::watched::{Object, Summary};
 
 /// The time for which a set or a new Configurator may be unready before it counts as a problem.
@@ -154,6 +154,14 @@ impl Problems {
 
     pub(crate) fn add_set(&mut self, set: &ObjectSet, now: Timestamp) {
         let Some(status) = &set.status else { return };
+        if let Some(hold) = hold_of(set) {
+            let finding = Finding {
+                cause: Cause::Undone,
+                message: hold.message.clone(),
+                since: hold.last_transition_time.parse().ok(),
+            };
+            self.add(&configurator_of(set), Some(owner_of(set)), finding);
+        }
         let cause = match status.state.as_str() {
             "Failed" => Cause::MemberFailed,
             "Unconfirmed" | "Kept" | "Drifted" => Cause::SetHeld,

@@ -1,4 +1,4 @@
-//! The objects that a Configurator watches. The console keeps their identity and the state of their machine, and none of their content.
+//! The objects that a Configurator watches. The console keeps only their identity, their remarks and the state of their machine.
 
 use std::sync::Arc;
 
@@ -22,6 +22,7 @@ use crate::mirror::{Items, Reduce, Selection};
 use crate::problems::findings_of_machine;
 use crate::queries::machines::position_of;
 use crate::reader::Reader;
+use crate::remarks::Remarks;
 
 /// The watched kind of a Configurator.
 pub(crate) struct Watched<'a> {
@@ -39,6 +40,7 @@ pub(crate) struct Object<S> {
     pub uid: String,
     pub created: Option<Timestamp>,
     pub is_deleting: bool,
+    pub remarks: Remarks,
     /// The state, or the reason why it is unreadable. `None` if the console has found no state.
     pub state: Option<Result<Arc<S>, String>>,
 }
@@ -263,6 +265,7 @@ fn reduced<S: From<State>>(object: &DynamicObject, location: Option<&StateLocati
             .as_ref()
             .map(|time| Timestamp::from_millis(time.0.as_millisecond())),
         is_deleting: metadata.deletion_timestamp.is_some(),
+        remarks: Remarks::of(&object.data),
         state: location.map(|location| {
             read_unverified(location, &object.data).map(|state| Arc::new(S::from(state)))
         }),

@@ -220,3 +220,16 @@ fn a_machine_refuses_fresh_numbers() {
         ],
     );
 }
+
+#[test]
+fn a_stored_configurator_may_omit_its_own_namespace() {
+    let stored = "
+metadata: {name: a, namespace: team}
+spec:
+  watch: {apiVersion: v1, kind: ConfigMap}
+  module: {configMap: {name: a, key: a}, digest: 'sha256:0000000000000000000000000000000000000000000000000000000000000000'}
+  chain: {phases: [{name: root}]}";
+    let resource = configurator_yaml::from_str(stored).unwrap();
+    let checked = declare(&resource, &FlowSet::default()).unwrap();
+    assert_eq!(checked.key.namespace, "team");
+}

@@ -94,6 +94,18 @@ impl DryRunKubernetes {
         self.planned.lock().await.insert(key, planned);
     }
 
+    /// Calls `visit` with each CustomResourceDefinition that the plan has written.
+    pub(crate) async fn visit_definitions(&self, visit: impl Fn(&Value)) {
+        let all = self.planned.lock().await;
+        for ([group, ..], planned) in &*all {
+            if let PlannedObject::Created(object) | PlannedObject::Updated(object) = planned
+                && group == "apiextensions.k8s.io"
+            {
+                visit(object);
+            }
+        }
+    }
+
     /// Returns the planned subresource of a request, or else the planned object.
     async fn planned(&self, request: &KubernetesRequest) -> Option<PlannedObject> {
         let planned = self.planned.lock().await;

@@ -372,6 +372,9 @@ impl<'a> Runner<'a> {
                 Step::Reconcile(request) => {
                     self.journal
                         .learn(|redactor| redactor.learn_values(request.set.secret_values()));
+                    self.kubernetes
+                        .visit_definitions(|definition| self.sets.kinds.assume_served(definition))
+                        .await;
                     let outcome = set_run.reconcile(&request, None).await;
                     run.on_set(outcome, clock.now())
                 }

@@ -189,7 +189,7 @@ impl SetRun<'_> {
             Preparation::Waiting(_) => {
                 outcome = AttemptEnd::Waiting(Some(self.clock.now().after(POLL_INTERVAL)))
             }
-            Preparation::Failed(failure, _) => {
+            Preparation::Failed(failure) => {
                 self.put(set, inbox, outcome);
                 return Ok(SetOutcome::Failed(failure));
             }

@@ -157,7 +157,7 @@ impl ServedKinds {
     }
 
     /// Treats the kind of a CustomResourceDefinition as served. A preview never creates the definition.
-    pub(super) fn assume_served(&self, definition: &Value) {
+    pub(crate) fn assume_served(&self, definition: &Value) {
         let field = |pointer| objects::text(definition, pointer).to_owned();
         let versions = definition
             .pointer("/spec/versions")

@@ -73,8 +73,8 @@ pub(super) enum Preparation {
     Done,
     /// The deletion waits, for this reason.
     Waiting(String),
-    /// A request has failed. The string is the message for the status.
-    Failed(Failure, String),
+    /// A request has failed.
+    Failed(Failure),
 }
 
 impl Preparation {
@@ -82,18 +82,20 @@ impl Preparation {
     pub(super) fn reason(&self) -> Option<&str> {
         match self {
             Self::Done => None,
-            Self::Waiting(reason) | Self::Failed(_, reason) => Some(reason),
+            Self::Waiting(reason) => Some(reason),
+            Self::Failed(failure) => Some(&failure.fault.message),
         }
     }
 
     fn failed(failure: Failure, redactor: &Redactor) -> Self {
         let mut failure = restart_instead_of_resend(failure);
-        failure.fault.message = redactor.redact(&failure.fault.message);
-        let reason = format!(
-            "the request {:?} of `pre-terminate` has failed: {}",
-            failure.request_name, failure.fault.message
+        failure.fault.message = format!(
+            "the request {:?} of `pre-terminate` has failed: {}; to skip these requests, annotate the owner with {}=true",
+            failure.request_name,
+            redactor.redact(&failure.fault.message),
+            marks::SKIP_PRE_TERMINATE
         );
-        Self::Failed(failure, reason)
+        Self::Failed(failure)
     }
 }
 
@@ -384,7 +386,10 @@ impl SetRun<'_> {
             Health::Ready => sent.is_ready = true,
             Health::Waiting(_) => {}
             Health::Failed(reason) => {
-                let fault = invalid(format!("its object has failed: {reason}"));
+                let fault = invalid(format!(
+                    "its object {:?} reports {reason}; delete it, so that the next attempt sends the request again",
+                    sent.object
+                ));
                 return Ok(Some(Failure {
                     reaction: Reaction::Fail,
                     ..Failure::of_request(request.name.clone(), fault)

@@ -36,7 +36,7 @@ use crate::watched::LazyObject;
 /// The sets of one Configurator. The registry holds each set until a run takes it.
 pub(crate) struct Sets {
     pub(super) inventories: InventoryStore,
-    pub(super) kinds: ServedKinds,
+    pub(crate) kinds: ServedKinds,
     pub(super) key: Arc<HostKey>,
     pub(super) metrics: SetMetrics,
     pub(super) stores: Stores,

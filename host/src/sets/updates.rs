@@ -6,7 +6,7 @@ use configurator_core::desired::ownership::{self, OwnedFields};
 use configurator_core::desired::{DesiredEntry, managed_fields, marks};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::graph::entry::OnImmutable;
+use configurator_core::graph::entry::{OnExisting, OnImmutable};
 use configurator_core::graph::member::MemberKey;
 use configurator_core::{field_manager, glob};
 use serde_json::{Value, json};
@@ -21,6 +21,9 @@ use super::snapshot::ReadSource;
 use crate::objects::text;
 use crate::resource::SetsSpec;
 use crate::unchanged::Apply;
+
+/// The annotation in the object of an adopting entry whose change repeats the transfer of fields.
+const ADOPTION: &str = "configurator.dev/adoption";
 
 type Response = Result<Option<Value>, Fault>;
 
@@ -121,7 +124,14 @@ impl<'a> Update<'a> {
         };
         let copies_values = !self.declared.ignored_paths.is_empty()
             || prepared.has_replicas && ownership::omits_replicas(&self.object.to_value());
-        if is_adopted || is_drift || is_secret || copies_values || self.entry.has_completed {
+        let adoption = self.adoption();
+        if is_adopted
+            || adoption.is_some()
+            || is_drift
+            || is_secret
+            || copies_values
+            || self.entry.has_completed
+        {
             attempt.live = self.read().await?;
         }
         if self.is_unchanged(&attempt.live) {
@@ -136,9 +146,16 @@ impl<'a> Update<'a> {
             }
             attempt.keeps_admitted = true;
         }
-        if is_adopted {
-            self.reassign(self.adopted_fields(&attempt.live), &mut attempt)
-                .await?;
+        if is_adopted
+            || adoption.is_some_and(|wanted| {
+                marks::annotation(&attempt.live, ADOPTION) != Some(wanted.as_str())
+            })
+        {
+            self.reassign(
+                self.adopted_fields(&attempt.live, !is_adopted),
+                &mut attempt,
+            )
+            .await?;
         }
         if is_secret {
             self.reassign(
@@ -212,8 +229,14 @@ impl<'a> Update<'a> {
         all
     }
 
-    /// Returns `managedFields` after the set has taken the fields of the earlier deployers.
-    fn adopted_fields(&self, live: &Value) -> Option<Value> {
+    fn adoption(&self) -> Option<String> {
+        let object =
+            (self.declared.on_existing == OnExisting::Adopt).then(|| self.object.to_value())?;
+        marks::annotation(&object, ADOPTION).map(str::to_owned)
+    }
+
+    /// Returns `managedFields` after the set has taken the fields of the earlier deployers. What a person has added to a member stays.
+    fn adopted_fields(&self, live: &Value, is_member: bool) -> Option<Value> {
         let named = &self
             .actions
             .run
@@ -230,8 +253,10 @@ impl<'a> Update<'a> {
             deployers.clear();
         }
         let is_source = |manager: &str| {
-            deployers.contains(manager)
-                || named.iter().any(|pattern| glob::matches(pattern, manager))
+            let is_hand_edit = is_member && manager.starts_with("kubectl");
+            !is_hand_edit
+                && (deployers.contains(manager)
+                    || named.iter().any(|pattern| glob::matches(pattern, manager)))
         };
         managed_fields::transfer_ownership(live, is_source, &self.manager)
     }

@@ -36,6 +36,7 @@ test ! -e redis-operator
 
 new --values values.yaml
 grep -x 'In a cluster .*:' output
+grep -e '--force-conflicts -f deploy$' redis-operator/README.md
 grep 'cluster-wide objects: apiservices' output
 grep 'Gateway.* edge/a:' redis-operator/scenarios/*.golden.yaml
 configurator simulate redis-operator

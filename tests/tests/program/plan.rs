@@ -3,6 +3,7 @@
 use std::os::unix::fs::PermissionsExt as _;
 
 use anyhow::Result;
+use configurator_tests::console::ConsoleClient;
 use configurator_tests::guests;
 use expect_test::{Expect, expect};
 use serde_json::Value;
@@ -32,6 +33,27 @@ fn check_contains(sandbox: &Sandbox, arguments: &str, expected: &str) -> Result<
     assert_eq!(output.status.code(), Some(2), "{output:?}");
     let text = String::from_utf8(output.stdout)?;
     assert!(text.contains(expected), "{text}");
+    Ok(())
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn check_hold_is_shown(sandbox: &Sandbox) -> Result<()> {
+    let console = sandbox.program("console", "--data-dir data").start()?;
+    let client = ConsoleClient::of(&console)?;
+    for (page, text) in [
+        ("", "Held by an undo"),
+        ("configurators/-/cluster", "Held by an undo"),
+        ("configurators/-/cluster/objects/default/shop", ">Held<"),
+    ] {
+        client.until(page, &[text]).await?;
+    }
+    let status = sandbox
+        .program("status", "cluster --kubeconfig data/kubeconfig")
+        .succeeds()?;
+    assert!(
+        status.contains("default/shop  the set stays at"),
+        "{status}"
+    );
     Ok(())
 }
 
@@ -125,6 +147,7 @@ fn a_change_of_a_cluster_is_planned_applied_and_undone() -> Result<()> {
         .succeeds()?;
     cluster.kubectl("wait component/shop-data-3 --for=delete --timeout=60s")?;
     cluster.kubectl("wait objectsets --all --for=condition=Ready --timeout=60s")?;
+    check_hold_is_shown(sandbox)?;
     sandbox
         .program("undo", "cluster shop --data-dir data --release --yes")
         .succeeds()?;

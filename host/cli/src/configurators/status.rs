@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::{Args, ValueEnum};
 use configurator_console::queries::hosts;
+use configurator_console::queries::sets::{configurator_of, hold_of};
 use configurator_core::evidence::Doubt;
 use configurator_core::request::ObjectRef;
 use configurator_host::resource::{self, Configurator, ConfiguratorStatus};
@@ -35,7 +36,7 @@ enum Format {
     Yaml,
 }
 
-/// Prints the conditions, the modules, and the failed and delayed objects of a Configurator.
+/// Prints the conditions, the modules, and the failed, delayed and held objects of a Configurator.
 ///
 /// # Errors
 /// Fails if the command cannot read the Configurator. An unhealthy Configurator does not cause an error.
@@ -43,7 +44,10 @@ pub fn status(args: &StatusArgs) -> Result<ExitCode> {
     args.target.run(async |client, found| {
         let doubts = hosts::doubts(&doubts::gather(client).await, Some(&found));
         match args.output {
-            Format::Text => out!("{}", describe(&found, &doubts)),
+            Format::Text => {
+                let held = held_objects(client, &found).await;
+                out!("{}{held}", describe(&found, &doubts));
+            }
             Format::Json => crate::output::data(
                 &(serde_json::to_string_pretty(&manifest(&found, &doubts)?)? + "\n"),
             ),
@@ -53,6 +57,31 @@ pub fn status(args: &StatusArgs) -> Result<ExitCode> {
         }
         Ok(ExitCode::SUCCESS)
     })
+}
+
+/// Returns the section for the objects whose set an undo holds.
+async fn held_objects(client: &kube::Client, configurator: &Configurator) -> String {
+    let (key, options) = (configurator.key(), configurator.spec.sets.as_ref());
+    if options.is_none_or(|options| options.undo.is_none()) {
+        return String::new();
+    }
+    let sets = match crate::sets::all_sets(client, &key.namespace).await {
+        Ok(sets) => sets,
+        Err(error) => {
+            return format!(
+                "\n{WAITING}warning:{WAITING:#} {error}, which show whether an undo holds an object\n"
+            );
+        }
+    };
+    let own = sets.iter().filter(|set| configurator_of(set) == key);
+    let rows = Vec::from_iter(own.filter_map(|set| {
+        let (owner, hold) = (&set.spec.owner, hold_of(set)?);
+        Some([
+            object_name(&owner.namespace, &owner.name),
+            hold.message.clone(),
+        ])
+    }));
+    section(["HELD", "MESSAGE"], rows.into_iter())
 }
 
 /// Returns the object with its actual kind, because the type `Configurator` also holds ClusterConfigurators.

@@ -38,7 +38,8 @@ kubectl create configmap {name}-chart -n configurator --from-file=chart.tgz --dr
 mkdir -p deploy && sed "s|{{file: {file}}}|{{$module}}|" configurator.yaml > deploy/configurator.yaml
 configurator rbac --separate -f crd.yaml -f deploy | kubectl apply --server-side -f - -f crd.yaml
 kubectl wait --for=condition=Established -f crd.yaml
-kubectl apply --server-side -f deploy -f sample.yaml"#,
+kubectl apply --server-side --force-conflicts -f deploy
+kubectl apply --server-side -f sample.yaml"#,
             file = self.chart.file(),
         )
     }
@@ -85,7 +86,7 @@ diff -u configurator.yaml ../{name}-next/configurator.yaml
 ```
 
 Take the new chart, `crd.yaml`, `stand-ins.yaml` and this file, and add the new rules. Keep an old rule until no release has such objects.
-Then run `configurator simulate . --update`, and repeat the commands for the cluster.
+Then run `configurator simulate . --update`, and repeat the commands for the cluster. Their digest replaces that of a `configurator rollback`.
 "#,
             file = self.chart.file(),
             cluster = self.cluster_steps(),

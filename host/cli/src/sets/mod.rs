@@ -96,7 +96,7 @@ pub fn sets(args: &SetsArgs) -> anyhow::Result<ExitCode> {
 }
 
 /// Returns the sets in `namespace`, each with the members from all pages of its inventory. An empty namespace selects all namespaces.
-async fn all_sets(client: &Client, namespace: &str) -> anyhow::Result<Vec<ObjectSet>> {
+pub(crate) async fn all_sets(client: &Client, namespace: &str) -> anyhow::Result<Vec<ObjectSet>> {
     let api: Api<ObjectSet> = match namespace {
         "" => Api::all(client.clone()),
         namespace => Api::namespaced(client.clone(), namespace),

@@ -7,11 +7,12 @@ use maud::html;
 use super::layout::Page;
 use super::{phases, set, steps, timeline};
 use crate::problems::{Problems, findings_of_machine};
-use crate::queries::sets::{is_of, join_pages};
+use crate::queries::sets::{hold_of, is_of, join_pages};
 use crate::reader::Reader;
+use crate::remarks::NOT_READY;
 use crate::watched::Watched;
 use crate::widgets::events::events;
-use crate::widgets::{Tone, causes};
+use crate::widgets::{Tone, card, causes};
 use crate::{Error, actions};
 
 /// Shows what the user can see. A tenant may see a set without its ClusterConfigurator, and a failure may outlast its object.
@@ -66,13 +67,28 @@ pub(super) async fn page(
         .as_ref()
         .map(|mode| &*mode.machine)
         .zip(state.filter(|state| !state.phase.is_empty()));
+    let remarks = object.as_ref().map(|object| &object.remarks);
+    let lines = Vec::from_iter(
+        remarks
+            .into_iter()
+            .flat_map(|remarks| remarks.obstacle.iter().chain(&remarks.warnings)),
+    );
+    let status = set.as_ref().and_then(|set| set.status.as_ref());
+    let readiness = match status.map(|status| status.state.as_str()) {
+        Some("Ready") if set.as_ref().and_then(hold_of).is_some() => Some((Tone::Waiting, "Held")),
+        Some("Ready") | None if remarks.is_some_and(|remarks| remarks.obstacle.is_some()) => {
+            Some((Tone::Waiting, NOT_READY))
+        }
+        other => other.map(|name| (set::tone(name), name)),
+    };
     page.badge = html! {
         @if let Some((machine, state)) = machine { (reader.reported(phases::appearance(machine, state, &state.phase).0).badge(&state.phase)) }
-        @if let Some(status) = set.as_ref().and_then(|set| set.status.as_ref()) { (reader.reported(set::tone(&status.state)).badge(&status.state)) }
+        @if let Some((tone, name)) = readiness { (reader.reported(tone).badge(name)) }
         @if object.as_ref().is_some_and(|object| object.is_deleting) { (Tone::Active.badge("Being deleted")) }
     };
     page.body = html! {
         (causes::causes(reader, &problems))
+        @if !lines.is_empty() { (card("Warnings", "", html! { @for line in &lines { p.empty { (line) } } })) }
         @if let Some((machine, state)) = machine {
             (phases::phases(reader, machine, state))
             (steps::steps(reader, machine, state))

@@ -14,6 +14,7 @@ use super::set;
 use crate::cause::Finding;
 use crate::problems::Problems;
 use crate::reader::Reader;
+use crate::remarks::NOT_READY;
 use crate::route::Route;
 use crate::survey::{UNVERIFIED, health};
 use crate::watched::{Object, Summary};
@@ -131,6 +132,11 @@ fn describe<'a>(
             (tone, machine.phase.as_str(), machine.position.as_str())
         }
         (_, Some(Err(reason)), _) => (Tone::Idle, "State unreadable", reason.as_str()),
+        _ if object.remarks.obstacle.is_some() && set.is_none_or(|set| set.state == "Ready") => (
+            Tone::Waiting,
+            NOT_READY,
+            object.remarks.obstacle.as_deref()?,
+        ),
         (.., Some(status)) if !status.state.is_empty() => (
             set::tone(&status.state),
             status.state.as_str(),

@@ -57,12 +57,7 @@ pub(super) fn set(reader: &Reader, set: &ObjectSet) -> Markup {
             }
         },
     );
-    let held = status
-        .conditions
-        .iter()
-        .find(|condition| condition.type_ == "Held");
     let body = html! {
-        @if let Some(held) = held { p.empty data-key="held" { "Undone: " (held.message) } }
         (graph(reader, set, &members).draw())
         (filter)
         (table)

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 
 use configurator_core::request::ObjectRef;
 use configurator_host::resource::object_set::{
-    MAX_LISTED_MEMBERS, MemberSpec, MemberStatus, ObjectSet,
+    MAX_LISTED_MEMBERS, MemberSpec, MemberStatus, ObjectSet, SetCondition,
 };
 
 /// A member, or an entry that the inventory does not have yet.
@@ -97,6 +97,14 @@ pub const fn unlisted_state(listed: &[MemberStatus]) -> &'static str {
     } else {
         "Ready"
     }
+}
+
+/// Returns the condition of a set that an undo holds at an earlier revision.
+#[doc(hidden)]
+#[must_use]
+pub fn hold_of(set: &ObjectSet) -> Option<&SetCondition> {
+    let mut conditions = set.status.as_ref()?.conditions.iter();
+    conditions.find(|condition| condition.type_ == "Held")
 }
 
 pub(crate) fn owner_of(set: &ObjectSet) -> ObjectRef {

@@ -85,6 +85,33 @@ on_both!(
 );
 
 on_both!(
+    /// Only a new value of the annotation takes the fields that Helm has added to a member.
+    an_annotation_repeats_the_adoption,
+    async |scene: Scene| {
+        let api = scene.api("v1", "ConfigMap").await?;
+        scene.apply_until_ready(json!([adopting_entry("0")])).await?;
+        for (text, adoption, stays) in [("1", None, true), ("2", Some("a"), false), ("3", Some("a"), true), ("4", Some("b"), false)] {
+            for manager in ["helm", "kubectl"] {
+                let object = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "data": {manager: "x"}});
+                api.patch("a", &PatchParams::apply(manager), &Patch::Apply(&object)).await?;
+            }
+            let mut member = adopting_entry(text);
+            if let Some(adoption) = adoption {
+                member["object"]["metadata"]["annotations"] = json!({"configurator.dev/adoption": adoption});
+            }
+            scene.owner("web", json!([member])).await?;
+            scene.world.until("the entry is applied", || async {
+                Ok(scene.config_map("a").await?.unwrap()["data"]["text"] == text)
+            }).await?;
+            let object = scene.config_map("a").await?.unwrap();
+            assert_eq!(object["data"]["helm"] == "x", stays, "{object}");
+            assert_eq!(object["data"]["kubectl"], "x");
+        }
+        scene.world.stop().await
+    }
+);
+
+on_both!(
     /// Managers that `spec.sets.adoptedManagers` does not list keep their fields, and a conflict names the manager.
     unlisted_managers_keep_their_fields,
     async |scene: Scene| {

@@ -185,6 +185,25 @@ async fn check_prerequisites(scene: Scene) -> Result<()> {
           delete  ConfigMap NS/a (the set no longer has its entry)
         Plan for 1 owner: 5 to create, 1 to delete.
     "#]]).await?;
+    let define = json!({"name": "define", "kubernetes": {
+        "verb": "apply", "group": "apiextensions.k8s.io", "plural": "customresourcedefinitions", "kind": "CustomResourceDefinition",
+        "namespace": "", "name": "ideas.planned.example", "body": {"spec": spec},
+    }});
+    let script =
+        json!({"requests": [define], "desired": {"entries": [entry("a", "1"), entries[0]]}});
+    let request = PreviewRequest {
+        declaration: Some(scene.declaration(|object| {
+            object["spec"]["capabilities"]["kubernetes"] = json!([rule]);
+            object["spec"]["parameters"] = json!({"root": script});
+        })),
+        ..scene.request(Subject::All)
+    };
+    scene.check_plan(request, expect![[r#"
+        ConfigMap NS/web
+          create  CustomResourceDefinition.apiextensions.k8s.io ideas.planned.example (request "define")
+          create  Idea.planned.example NS/idea (entry "Idea"; approximate: it depends on an earlier change in the plan)
+        Plan for 1 owner: 2 to create.
+    "#]]).await?;
     assert!(scene.api("planned.example/v1", "Idea").await.is_err());
     assert!(scene.object("v1", "Namespace", "planned").await?.is_none());
     scene.world.stop().await

@@ -76,6 +76,29 @@ on_both!(
 );
 
 on_both!(
+    /// The owner's failure has the request, its object and the remedies.
+    a_failed_object_of_pre_terminate_is_named,
+    async |scene: Scene| {
+        scene.define_things().await?;
+        let backup = json!({"name": "backup", "readyWhen": "healthy", "kubernetes": {
+            "verb": "get", "group": "sets.example", "plural": "things", "kind": "Thing", "namespace": scene.name, "name": "last",
+        }});
+        scene.world.apply(&json!({"apiVersion": "sets.example/v1", "kind": "Thing", "metadata": {"namespace": scene.name, "name": "last"}})).await?;
+        scene.set_status("sets.example/v1", "Thing", "last", json!({"conditions": [{"type": "Stalled", "status": "True", "message": "no room"}]})).await?;
+        scene.owner_of_set("web", json!({"entries": [entry("a", "1")], "preTerminate": [backup]})).await?;
+        scene.until_state("web", "Ready").await?;
+        scene.delete_owner("web").await?;
+        let failure = scene.failure("web").await?;
+        for part in ["request \"backup\"", "object \"last\"", "no room", "delete it", "skip-pre-terminate=true"] {
+            assert!(failure.contains(part), "{failure}");
+        }
+        scene.annotate("web", "configurator.dev/skip-pre-terminate", Some("true")).await?;
+        scene.until_gone("web").await?;
+        scene.world.stop().await
+    }
+);
+
+on_both!(
     /// A set's pre-terminate requests take effect once the set is ready. Until then, the host uses those of the previous set.
     the_requests_of_the_newest_ready_set_apply,
     async |scene: Scene| {
