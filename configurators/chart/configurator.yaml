@@ -9,10 +9,10 @@ spec:
   chain: {phases: [{name: release}]}
   deletion: {by: Finalizer, phases: [{name: uninstall}]}
   sets:
-    undo: {maxBytes: 524288}
+    undo: {maxBytes: 8388608}
   cache: {reads: true, dependencies: true}
   statusConditions: true
-  limits: {deadline: 2m, memory: 256Mi, inputSize: 32Mi, outputSize: 32Mi}
+  limits: {deadline: 2m, memory: 176Mi, inputSize: 32Mi, outputSize: 32Mi}
   capabilities:
     # The record of each release is charts/GROUP/KIND/NAMESPACE/NAME.
     secretstore:

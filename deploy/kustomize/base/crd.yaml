@@ -2290,7 +2290,7 @@ spec:
                           The maximum total size of all revisions of one set, in bytes. You cannot
                           restore a revision that is larger than half this size.
                         format: int64
-                        maximum: 524288.0
+                        maximum: 8388608.0
                         minimum: 1024.0
                         type: integer
                     type: object
@@ -5728,7 +5728,7 @@ spec:
                           The maximum total size of all revisions of one set, in bytes. You cannot
                           restore a revision that is larger than half this size.
                         format: int64
-                        maximum: 524288.0
+                        maximum: 8388608.0
                         minimum: 1024.0
                         type: integer
                     type: object

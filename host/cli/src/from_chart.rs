@@ -212,7 +212,7 @@ impl Operator<'_> {
         }
         if self.memory_mib() > files::USUAL_MEMORY_MIB {
             warnings.push(format!(
-                "the chart is large, so the host's setting guest_memory must be at least {}Mi",
+                "the chart is large, so the host's setting guest_memory must be well above {}Mi",
                 self.memory_mib()
             ));
         }

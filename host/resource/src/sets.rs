@@ -74,7 +74,7 @@ pub struct UndoSpec {
     pub keep: u32,
     /// The maximum total size of all revisions of one set, in bytes. You cannot restore a revision that is larger than half this size.
     #[serde(default = "default_max_bytes")]
-    #[schemars(range(min = 1024, max = 524_288))]
+    #[schemars(range(min = 1024, max = 8_388_608))]
     pub max_bytes: u32,
 }
 

@@ -317,6 +317,7 @@ impl<'a> Runner<'a> {
             let set_run = SetRun {
                 run,
                 sets: &self.sets,
+                background: &self.host.handlers.background,
                 executor: &self.executor,
                 responses: &responses,
                 permit: None,

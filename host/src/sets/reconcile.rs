@@ -61,6 +61,7 @@ pub(crate) struct SetRun<'a> {
     pub(crate) run: &'a Run,
     pub(crate) sets: &'a Sets,
     pub(crate) executor: &'a Executor,
+    pub(crate) background: &'a configurator_background::work::Background,
     pub(crate) responses: &'a RunResponses,
     pub(crate) permit: Option<&'a Permit>,
     pub(crate) metrics: &'a Metrics,

@@ -3,14 +3,19 @@
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). An *entry*
 //! describes one member. An *undo* restores an earlier revision from the history.
 
+use std::io;
+
 use configurator_core::configurator::Configurator;
-use configurator_core::desired::history::{History, ReturnedSet, Undo};
+use configurator_core::desired::history::{History, ReturnedSet, Undo, UndoOptions};
 use configurator_core::desired::{DesiredSet, marks};
 use configurator_core::digest::digest_of;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::restore::Identity;
 use configurator_core::run::{Run, SetRequest};
+use configurator_guest::owner::owner_of;
+use flate2::Compression;
+use flate2::bufread::{GzDecoder, GzEncoder};
 use serde_json::{Value, json};
 
 use super::live::LiveSet;
@@ -20,6 +25,10 @@ use super::status::Revisions;
 use crate::seal::StateKey;
 use crate::sinks::cipher::Cipher;
 use crate::sinks::secretstore::Secret;
+
+/// The bytes of a history that fit into a secret once they are sealed, with room for a hold. Only a larger history is compressed, because
+/// earlier releases read only JSON.
+const MAX_STORED: usize = 760 << 10;
 
 /// A history, with its location in the secret store.
 pub(crate) struct StoredHistory {
@@ -177,13 +186,34 @@ impl SetRun<'_> {
             inputs: &inputs_digest(self.run, owner),
             undo,
         };
-        self.update_history(&mut stored, |history| history.advance(returned, options))
-            .await?;
+        self.store_advanced(&mut stored, returned, options).await?;
         set.revisions = Some(Revisions {
             latest: stored.history.latest(),
             held: stored.history.held().map(|(number, _)| number),
         });
         Ok(Some(stored))
+    }
+
+    /// Advances the history, and writes it if it has changed. Lowers the size limit until the result fits into a secret.
+    async fn store_advanced(
+        self,
+        stored: &mut StoredHistory,
+        returned: ReturnedSet<'_>,
+        mut options: UndoOptions,
+    ) -> Result<(), Fault> {
+        loop {
+            let mut history = stored.history.clone();
+            history.advance(returned, options);
+            if history == stored.history {
+                return Ok(());
+            }
+            let (bytes, json_size) = self.encode_history(&history).await?;
+            if bytes.len() <= MAX_STORED || options.max_bytes <= MAX_STORED {
+                stored.history = history;
+                return self.write_history(stored, &bytes).await;
+            }
+            options.max_bytes = options.max_bytes.min(json_size) / 4 * 3;
+        }
     }
 
     /// Edits the history, and writes it if it has changed.
@@ -197,13 +227,32 @@ impl SetRun<'_> {
         if stored.history == before {
             return Ok(());
         }
-        let bytes =
-            serde_json::to_vec(&stored.history).map_err(|error| invalid(error.to_string()))?;
+        let (bytes, _) = self.encode_history(&stored.history).await?;
+        self.write_history(stored, &bytes).await
+    }
+
+    /// Returns the bytes to store, and the size of the JSON.
+    async fn encode_history(self, history: &History) -> Result<(Vec<u8>, usize), Fault> {
+        let json = serde_json::to_vec(history).map_err(|error| invalid(error.to_string()))?;
+        let size = json.len();
+        if size <= MAX_STORED {
+            return Ok((json, size));
+        }
+        let owner = owner_of(&self.run.configurator().limits);
+        let compress = move || read_all(GzEncoder::new(&*json, Compression::default()));
+        let compressed = self.background.run(owner, compress).await;
+        match compressed.unwrap_or_else(|error| Err(io::Error::other(error))) {
+            Ok(bytes) => Ok((bytes, size)),
+            Err(error) => Err(invalid(format!("cannot compress the history: {error}"))),
+        }
+    }
+
+    async fn write_history(self, stored: &mut StoredHistory, bytes: &[u8]) -> Result<(), Fault> {
         let sealed = self
             .sets
             .history_cipher()
             .await?
-            .seal(&stored.purpose, &bytes)
+            .seal(&stored.purpose, bytes)
             .map_err(invalid)?;
         let value = Document::of(&sealed).map_err(|error| invalid(error.to_string()))?;
         self.wait_for_permit().await;
@@ -232,7 +281,17 @@ pub(crate) fn history_name(Identity { configurator, uid }: &Identity) -> String 
 /// Decrypts a history. Returns `None` unless a host wrote it for this name.
 pub(crate) fn open_history(key: &StateKey, name: &str, secret: &Secret) -> Option<History> {
     let sealed: String = secret.value.read().ok()?;
-    serde_json::from_slice(&key.cipher(b"undo").open(name, &sealed)?).ok()
+    let mut bytes = key.cipher(b"undo").open(name, &sealed)?;
+    if !bytes.starts_with(b"{") {
+        bytes = read_all(GzDecoder::new(&*bytes)).ok()?;
+    }
+    serde_json::from_slice(&bytes).ok()
+}
+
+fn read_all(mut reader: impl io::Read) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    reader.read_to_end(&mut bytes)?;
+    Ok(bytes)
 }
 
 /// Returns the digest of a run's inputs. It uses the owner's content instead of its generation, because some kinds have no generation and

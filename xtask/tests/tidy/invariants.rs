@@ -145,6 +145,7 @@ fn only_the_listed_files_read_without_the_shared_limits_and_decoder() {
             host/modules/src/source_code.rs
             host/src/manifest_files.rs
             host/src/redaction/encodings.rs
+            host/src/sets/undo.rs
             host/yaml/src/stream.rs"#]],
     );
 }

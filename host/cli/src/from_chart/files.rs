@@ -9,9 +9,9 @@ use super::{Operator, SAMPLE_NAME, SAMPLE_NAMESPACE, SCENARIO, VERSION, rules, s
 /// The CRD of the example chart. It defines `spec.valuesFrom`, the status and the printer columns for all charts.
 const EXAMPLE_CRD: &str = include_str!("../../../../configurators/chart/crd.yaml");
 /// The highest value of `sets.undo.maxBytes`.
-pub(super) const UNDO_BYTES: u64 = 512 << 10;
-/// The highest `limits.memory` that a host from the Helm chart accepts by default.
-pub(super) const USUAL_MEMORY_MIB: u64 = 256;
+pub(super) const UNDO_BYTES: u64 = 8 << 20;
+/// The `limits.memory` of most charts. It leaves room for other calls in the 256 MiB that a host from the Helm chart has by default.
+pub(super) const USUAL_MEMORY_MIB: u64 = 176;
 
 impl Operator<'_> {
     /// Returns the path and the text of each file.
@@ -49,8 +49,8 @@ impl Operator<'_> {
     }
 
     pub(super) fn memory_mib(&self) -> u64 {
-        (self.report.memory_peak >> 20)
-            .next_power_of_two()
+        ((self.report.memory_peak >> 20) / 2 * 3)
+            .next_multiple_of(16)
             .max(USUAL_MEMORY_MIB)
     }
 

@@ -107,6 +107,7 @@ impl RunContext {
         Some(SetRun {
             run,
             sets: self.sets.as_deref()?,
+            background: &self.background,
             executor: &self.executor,
             responses,
             permit,

@@ -1,5 +1,7 @@
 //! An undo restores a set to an earlier revision.
 
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
+
 use anyhow::Result;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -216,6 +218,43 @@ async fn check_undo_ends(scene: Scene) -> Result<()> {
 on_both!(
     an_undo_ends_on_release_or_when_a_parameter_or_module_changes,
     check_undo_ends
+);
+
+/// Three revisions of this text exceed a secret even after compression, and two exceed it without.
+async fn check_large_sets(scene: Scene) -> Result<()> {
+    let text = |revision: u64| {
+        let hasher = BuildHasherDefault::<DefaultHasher>::default();
+        String::from_iter(
+            (0..32_000).map(|word| format!("{:016x}", hasher.hash_one((revision, word)))),
+        )
+    };
+    scene
+        .configure(|object| object["spec"]["sets"]["undo"] = json!({"maxBytes": 8 << 20}))
+        .await?;
+    for revision in 1..=3 {
+        scene
+            .owner("web", json!([entry("a", &text(revision))]))
+            .await?;
+        scene.until_revision(revision, "Ready", false).await?;
+    }
+    let oldest = scene
+        .world
+        .previewer
+        .undo(scene.undo_request(Some(1)))
+        .await;
+    assert!(
+        oldest
+            .unwrap_err()
+            .to_string()
+            .ends_with("choose one of [2]")
+    );
+    scene.world.previewer.undo(scene.undo_request(None)).await?;
+    scene.until_text_of_a(&text(2)).await?;
+    scene.world.stop().await
+}
+on_both!(
+    a_large_set_keeps_the_revisions_that_fit_into_a_secret,
+    check_large_sets
 );
 
 async fn check_refusals(scene: Scene) -> Result<()> {
