@@ -16,8 +16,9 @@ use crate::sinks::secretstore::{Secret, SecretStore, is_host_secret, version_con
 pub(crate) struct SecretOverlay {
     store: Arc<dyn SecretStore>,
     journal: Arc<Journal>,
-    /// The planned writes. `None` marks a deleted secret.
-    written: Mutex<BTreeMap<String, Option<Secret>>>,
+    /// The planned writes, and the first answer for each other name, so that a run in progress causes no conflict. `None` marks an
+    /// absent secret.
+    known: Mutex<BTreeMap<String, Option<Secret>>>,
 }
 
 impl SecretOverlay {
@@ -25,7 +26,7 @@ impl SecretOverlay {
         Self {
             store,
             journal,
-            written: Mutex::default(),
+            known: Mutex::default(),
         }
     }
 
@@ -40,14 +41,14 @@ impl SecretOverlay {
                 Some(Approximation::Store),
             );
         }
-        self.written.lock().await.insert(name.to_owned(), secret);
+        self.known.lock().await.insert(name.to_owned(), secret);
     }
 }
 
 #[async_trait]
 impl SecretStore for SecretOverlay {
     async fn get(&self, name: &str) -> Result<Option<Secret>, Fault> {
-        if let Some(secret) = self.written.lock().await.get(name) {
+        if let Some(secret) = self.known.lock().await.get(name) {
             return Ok(secret.clone());
         }
         let found = self.store.get(name).await?;
@@ -55,7 +56,8 @@ impl SecretStore for SecretOverlay {
             self.journal
                 .learn(|redactor| redactor.learn_values([&secret.value]));
         }
-        Ok(found)
+        let mut known = self.known.lock().await;
+        Ok(known.entry(name.to_owned()).or_insert(found).clone())
     }
 
     fn is_granted(&self, name: &str) -> bool {
@@ -121,5 +123,36 @@ impl SecretStore for SecretOverlay {
 
     async fn probe(&self) -> Result<(), Fault> {
         self.store.probe().await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sinks::secretstore::{EmbeddedSecretStore, SealingKey};
+
+    #[tokio::test]
+    async fn a_write_of_a_real_run_does_not_conflict_with_a_preview() {
+        let value = |text: &str| Document::of(&text).unwrap();
+        let store = Arc::new(EmbeddedSecretStore::memory(&SealingKey::random().unwrap()));
+        store.create("record", value("old")).await.unwrap();
+        let overlay = SecretOverlay::new(store.clone(), Arc::default());
+        let version = overlay.get("record").await.unwrap().unwrap().version;
+        store
+            .update("record", version, value("real"))
+            .await
+            .unwrap();
+        assert!(
+            overlay
+                .update("record", version, value("planned"))
+                .await
+                .is_ok()
+        );
+        assert!(
+            overlay
+                .update("record", version, value("stale"))
+                .await
+                .is_err()
+        );
     }
 }

@@ -221,7 +221,10 @@ on_both!(
 );
 
 /// Three revisions of this text exceed a secret even after compression, and two exceed it without.
-async fn check_large_sets(scene: Scene) -> Result<()> {
+/// The embedded API handles large objects on other threads, so this test needs real time.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_large_set_keeps_the_revisions_that_fit_into_a_secret() -> Result<()> {
+    let scene = Scene::with_cluster_store("large-undo").await?;
     let text = |revision: u64| {
         let hasher = BuildHasherDefault::<DefaultHasher>::default();
         String::from_iter(
@@ -248,14 +251,12 @@ async fn check_large_sets(scene: Scene) -> Result<()> {
             .to_string()
             .ends_with("choose one of [2]")
     );
-    scene.world.previewer.undo(scene.undo_request(None)).await?;
+    let undone = scene.world.previewer.undo(scene.undo_request(None)).await?;
+    let errors = &undone.owners[0].errors;
+    assert!(errors.is_empty(), "{errors:?}");
     scene.until_text_of_a(&text(2)).await?;
     scene.world.stop().await
 }
-on_both!(
-    a_large_set_keeps_the_revisions_that_fit_into_a_secret,
-    check_large_sets
-);
 
 async fn check_refusals(scene: Scene) -> Result<()> {
     let refusal = async |to| {
