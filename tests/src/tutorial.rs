@@ -12,6 +12,28 @@ pub fn page(path: &str) -> Result<String> {
     world::read(&guests::workspace().join(path))
 }
 
+/// Returns the section of a page that has this heading, with its subsections.
+pub fn section(page: &str, heading: &str) -> Result<String> {
+    let (mut text, mut level, mut is_code) = (String::new(), None, false);
+    for line in page.split_inclusive('\n') {
+        is_code ^= line.trim_start().starts_with("```");
+        let title = line.trim_start_matches('#');
+        let depth = line.len() - title.len();
+        if !is_code && depth > 0 {
+            match level {
+                Some(level) if depth <= level => break,
+                None if title.trim() == heading => level = Some(depth),
+                _ => {}
+            }
+        }
+        if level.is_some() {
+            text += line;
+        }
+    }
+    ensure!(level.is_some(), "the page has no heading `{heading}`");
+    Ok(text)
+}
+
 /// Concatenates the code blocks of a page that have this language.
 pub fn blocks(page: &str, language: &str) -> String {
     page.split("```")
@@ -31,10 +53,14 @@ pub fn check(name: &str) -> Result<PathBuf> {
 
 /// Like [`check`], but first runs the shell commands in `setup`, which provide the tutorial's prerequisites.
 pub fn check_after(setup: &str, name: &str) -> Result<PathBuf> {
-    let page = page(&format!("docs/tutorials/{name}.md"))?;
+    check_text(setup, name, &page(&format!("docs/tutorials/{name}.md"))?)
+}
+
+/// Like [`check_after`], for a page or a [`section`]. `name` is the name of the folder.
+pub fn check_text(setup: &str, name: &str, page: &str) -> Result<PathBuf> {
     let folder = shell::empty_folder(name)?;
-    let printed = shell::run(&folder, &format!("{setup}\n{}", blocks(&page, "sh")))?;
-    check_output(&page, &printed)?;
+    let printed = shell::run(&folder, &format!("{setup}\n{}", blocks(page, "sh")))?;
+    check_output(page, &printed)?;
     Ok(folder)
 }
 
