@@ -10,10 +10,10 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use crate::metrics::{HostProblem, Metrics};
-use crate::report::HostReport;
 use crate::resource::HostStatus;
 use crate::shards::{LeaseReport, Shards};
+use crate::telemetry::metrics::{HostProblem, Metrics};
+use crate::telemetry::report::HostReport;
 use crate::webhooks::Webhooks;
 
 const INTERVAL: Duration = Duration::from_millis(500);

@@ -1,6 +1,8 @@
 //! The host as a library: [`HostBuilder`] builds a [`Host`], which you run in your own program.
 
 mod builder;
+mod key_monitor;
+mod store_watches;
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -15,14 +17,14 @@ pub use self::builder::{
 };
 use crate::configurator::supervisor::Supervisor;
 use crate::deletion::partitions;
-use crate::events;
+use crate::effects::parking::Prober;
 use crate::host_context::HostContext;
-use crate::metrics::Metrics;
-use crate::parking::Prober;
 use crate::preview::Previewer;
-use crate::report::HostReport;
 use crate::shards::Election;
 use crate::tasks::{TaskKind, Tasks};
+use crate::telemetry::events;
+use crate::telemetry::metrics::Metrics;
+use crate::telemetry::report::HostReport;
 use crate::tenancy::namespaces;
 use crate::tenancy::policies;
 pub use crate::tenancy::policies::DefaultPolicy;
@@ -225,8 +227,8 @@ impl Host {
             readiness.run(reports.subscribe(), context.metrics.clone(), write_entry),
         );
         tasks.spawn_until_drained(watch, partitions::run(context.clone()));
-        tasks.spawn_until_drained(watch, crate::store_watches::run(context.clone()));
-        tasks.spawn_until_drained(watch, crate::key_monitor::run(context.clone()));
+        tasks.spawn_until_drained(watch, crate::host::store_watches::run(context.clone()));
+        tasks.spawn_until_drained(watch, crate::host::key_monitor::run(context.clone()));
         tasks.spawn(
             TaskKind::Worker,
             liveness.essential(

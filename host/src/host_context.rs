@@ -9,34 +9,34 @@ use configurator_guest::runtime::GuestRuntime;
 use kube::Client;
 use tokio::sync::watch;
 
-use crate::call_mode::CallMode;
 use crate::clock::SharedClock;
 use crate::declaration::FlowSet;
-use crate::declarative::DeclarativeRequests;
-use crate::events::Publisher;
-use crate::executor::Executor;
-use crate::informers::Informers;
+use crate::declaration::scope::HostScope;
+use crate::effects::call_mode::CallMode;
+use crate::effects::declarative::DeclarativeRequests;
+use crate::effects::executor::Executor;
+use crate::effects::parking::Availability;
 use crate::machine::pending::CommandLimits;
-use crate::metrics::Metrics;
 use crate::modules::ModuleSource;
-use crate::observer::SharedObserver;
-use crate::parking::Availability;
-use crate::partitions::PartitionGate;
-use crate::random_keys::RandomKeys;
 use crate::recording::Recorder;
-use crate::scope::HostScope;
-use crate::seal::HostKey;
+use crate::records::partitions::PartitionGate;
+use crate::records::random_keys::RandomKeys;
+use crate::records::seal::HostKey;
 use crate::sets::Stores;
 use crate::shards::{ClaimClient, Shards};
 use crate::sinks::configstore::ConfigStore;
 use crate::sinks::response_budget::ResponseBudget;
 use crate::sinks::secretstore::{SecretGenerator, SecretStore};
+use crate::telemetry::events::Publisher;
+use crate::telemetry::metrics::Metrics;
+use crate::telemetry::observer::SharedObserver;
 use crate::tenancy::Tenancy;
+use crate::watching::informers::Informers;
 
 /// The state that all Configurators of a host share.
 pub(crate) struct HostContext {
     pub(crate) client: Client,
-    pub(crate) arrivals: Arc<crate::identity::Arrivals>,
+    pub(crate) arrivals: Arc<crate::records::identity::Arrivals>,
     pub(crate) cache_budgets: Arc<crate::cache::CacheBudgets>,
     /// The sink without its guards, from which caches poll discovery.
     pub(crate) kubernetes: Arc<crate::sinks::kubernetes::KubernetesSink>,
@@ -51,7 +51,7 @@ pub(crate) struct HostContext {
     /// The watches of objects.
     pub(crate) informers: Informers,
     /// The recent changes of busy objects, which show loops between Configurators.
-    pub(crate) lineage: crate::own_writes::SharedLineage,
+    pub(crate) lineage: crate::cache::own_writes::SharedLineage,
     /// True if the keys of handlers are lost with this host.
     pub(crate) has_volatile_config_store: bool,
     pub(crate) seed: u64,

@@ -8,73 +8,66 @@ pub use configurator_resource as resource;
 pub use configurator_sinks as sinks;
 pub use configurator_tasks::{self as tasks, clock};
 
-#[doc(hidden)]
-pub use self::cause::of_step as cause_of_step;
-#[doc(hidden)]
-pub use self::informers::list_and_watch;
-
-pub mod declaration;
-pub mod host;
-pub mod permissions;
-pub mod scope;
-
-mod cache;
-pub mod call_mode;
-mod call_report;
-mod cause;
+pub mod compat;
 pub mod configurator;
-pub mod declarative;
+pub mod declaration;
 pub mod deletion;
-mod dry_run;
-mod endpoints;
-pub mod executor;
-mod first_readiness;
-mod host_context;
-mod idempotency;
-mod identity;
-mod informers;
-mod key_monitor;
-pub mod ledger;
+pub mod host;
 pub mod machine;
-mod mailbox;
-mod parameters;
-pub mod parking;
-mod partitions;
 pub mod preview;
-mod random_keys;
-mod readiness;
 pub mod recording;
-pub mod redaction;
-pub mod report;
 pub mod reseal;
 pub mod restore;
 pub mod rollout;
 pub mod run;
-pub mod seal;
-mod sets;
 pub mod shards;
-mod source_code;
-mod status_fields;
 pub mod store_restore;
-mod store_watches;
 pub mod tenancy;
-mod tick_records;
-#[doc(hidden)]
-pub mod unchanged;
+pub mod testplane;
 pub mod webhooks;
 pub mod worker;
 
-pub mod compat;
-pub mod events;
-pub mod manifest_files;
-pub mod metrics;
-pub mod observer;
-mod open_call;
-mod own_writes;
-pub mod suspect_requests;
-pub mod testplane;
-mod watched;
-pub mod workloads;
+mod cache;
+mod effects;
+mod first_readiness;
+mod host_context;
+mod parameters;
+mod records;
+mod sets;
+mod telemetry;
+mod watching;
+
+// Each of these modules has one public path, here. Code in this crate imports it from its folder.
+pub use self::effects::{call_mode, declarative, executor, parking, suspect_requests};
+pub use self::records::{ledger, seal};
+pub use self::telemetry::{events, metrics, observer, redaction, report};
+
+#[doc(hidden)]
+pub use self::cache::unchanged;
+#[doc(hidden)]
+pub use self::telemetry::cause::of_step as cause_of_step;
+#[doc(hidden)]
+pub use self::watching::informers::list_and_watch;
+
+/// Finds and loads manifest files.
+pub mod manifest_files {
+    pub use crate::declaration::manifest_files::*;
+}
+
+/// The RBAC permissions that a host and its Configurators need.
+pub mod permissions {
+    pub use crate::declaration::permissions::*;
+}
+
+/// The Configurators that a host runs.
+pub mod scope {
+    pub use crate::declaration::scope::*;
+}
+
+/// Simulated workloads for the embedded API.
+pub mod workloads {
+    pub use crate::testplane::workloads::*;
+}
 
 #[deprecated(
     note = "import from `configurator`, `deletion`, `machine`, `run`, `tenancy` or the root"

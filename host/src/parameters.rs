@@ -12,11 +12,11 @@ use kube::Client;
 use kube::api::{Api, ApiResource, PartialObjectMeta};
 use serde_json::{Map, Value, json};
 
-use crate::informers::Watch;
-use crate::informers::updates::{self, Update};
 use crate::objects;
-use crate::report::verdicts::Refusal;
 use crate::resource::{ParametersReference, ParametersSourceSpec};
+use crate::telemetry::report::verdicts::Refusal;
+use crate::watching::informers::Watch;
+use crate::watching::informers::updates::{self, Update};
 
 /// A ConfigMap or a Secret.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

@@ -20,13 +20,13 @@ use serde::de::DeserializeOwned;
 
 use crate::cluster::faults::fault_of;
 use crate::declaration::{self, FlowSet};
-use crate::identity::Origins;
 use crate::machine::state_store::{LoadedState, RefusedState, StateStore};
 use crate::objects;
+use crate::records::identity::Origins;
+use crate::records::seal::{Evidence, HostKey, StateKey, random};
 use crate::resource::flow::{ClusterFlow, Flow};
 use crate::resource::object_set::ObjectSet;
 use crate::resource::{self, ClusterConfigurator, Stored, key_of};
-use crate::seal::{Evidence, HostKey, StateKey, random};
 use crate::sets::{InventoryStore, RefusedInventory, origin_of};
 use crate::sinks::configstore::ConfigStore;
 use crate::sinks::secretstore::{STATE_KEY, SecretStore};

@@ -5,6 +5,7 @@ pub(crate) mod admitted;
 pub mod canary;
 pub(crate) mod hold;
 pub(crate) mod pinned_modules;
+pub(crate) mod source_code;
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -16,7 +17,7 @@ use configurator_core::run::{DepartedMember, Finish, Run, RunEnd, RunMember};
 use configurator_guest::module::Module;
 use parking_lot::{Mutex, MutexGuard, RwLock};
 
-use crate::cause::canary::is_conclusive;
+use crate::telemetry::cause::canary::is_conclusive;
 
 /// The modules of a Configurator. A run chooses its module once, when it starts, and keeps it.
 pub struct Rollout {

@@ -51,23 +51,23 @@ use self::machines::Machines;
 use self::report::Reporting;
 use self::runs::Runs;
 
-use crate::declarative::DeclarativeRequests;
-use crate::informers::{Informers, ObjectEvent};
+use crate::effects::declarative::DeclarativeRequests;
+use crate::effects::parking::Availability;
 use crate::machine::commands::CommandEvent;
 use crate::machine::inbox::InboxEvent;
 use crate::machine::pending::CommandLimits;
-use crate::mailbox::Mailbox;
-use crate::parking::Availability;
-use crate::report::Reporter;
-pub use crate::report::{MAX_LISTED, WorkerReport};
 use crate::run::driver::{PausedWork, RunContext, RunReport};
 use crate::sets::{self, WatchOptions};
 use crate::shards::{ConfiguratorClaim, Permit};
 use crate::tasks::{TaskKind, Tasks};
+use crate::telemetry::report::Reporter;
+pub use crate::telemetry::report::{MAX_LISTED, WorkerReport};
 use crate::tenancy::namespaces::SelectedNamespaces;
 use crate::tenancy::policies::Policies;
 use crate::tenancy::requesters::Requesters;
 use crate::tenancy::run_rates::{NamespaceRateLimiter, RunRates};
+use crate::watching::informers::{Informers, ObjectEvent};
+use crate::watching::mailbox::Mailbox;
 use crate::worker::related::{RelatedChanges, RelatedWatch};
 
 /// The inputs of a worker.

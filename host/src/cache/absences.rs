@@ -11,9 +11,9 @@ use super::ReadCache;
 use super::query::Query;
 use super::view::KnownChange;
 use crate::cluster::faults::fault_of;
-use crate::informers::CachedObject;
 use crate::objects::hash;
 use crate::sinks::kubernetes::DEFAULT_TIMEOUT;
+use crate::watching::informers::CachedObject;
 
 /// The unconfirmed absences of the runs in progress, by object.
 #[derive(Default)]

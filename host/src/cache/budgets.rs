@@ -7,7 +7,7 @@ use configurator_background::memory::Share;
 use configurator_core::request::ObjectRef;
 use parking_lot::Mutex;
 
-use crate::informers::Budget;
+use crate::watching::informers::Budget;
 
 /// The default memory of all read caches: an eighth of the process's memory limit.
 pub(crate) const READ_CACHE_MEMORY: Share = Share::new(8, 32 << 20);

@@ -13,8 +13,8 @@ use configurator_core::time::Timestamp;
 
 use super::fingerprint::Fingerprint;
 use super::query::Query;
-use crate::informers::CachedObject;
 use crate::objects::hash;
+use crate::watching::informers::CachedObject;
 
 /// The average time between two runs that dependencies start for one object. It bounds a handler that changes what it reads.
 const RUN_INTERVAL: Duration = Duration::from_secs(1);

@@ -8,10 +8,10 @@ use configurator_core::request::ObjectRef;
 use kube::api::{ApiResource, ListParams};
 
 use super::Cache;
-use crate::informers::{self, CachedObject};
 use crate::objects;
 use crate::sinks::kubernetes::DEFAULT_TIMEOUT;
-use crate::watched::LazyObject;
+use crate::watching::informers::{self, CachedObject};
+use crate::watching::watched::LazyObject;
 
 /// The maximum number of requests in one sweep. For more objects, a new listing is cheaper.
 const MAX_REQUESTS: usize = 128;

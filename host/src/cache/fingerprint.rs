@@ -11,8 +11,8 @@ use serde::Deserialize;
 
 use super::query::{Part, Query};
 use super::written_part::digest_of_part;
-use crate::informers::CachedObject;
 use crate::objects::{self, hash};
+use crate::watching::informers::CachedObject;
 
 /// The summary of a result. The default is that of an empty result.
 #[derive(Debug, Clone, Copy, Default)]

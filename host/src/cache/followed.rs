@@ -4,8 +4,8 @@ use configurator_core::document::Document;
 use configurator_core::projection::Projection;
 use serde_json::Value;
 
-use crate::informers::CachedObject;
 use crate::objects::{hash, text};
+use crate::watching::informers::CachedObject;
 
 /// The estimated memory of a projection, without its configured paths.
 const PROJECTION_BYTES: usize = 1024;

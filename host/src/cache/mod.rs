@@ -20,10 +20,12 @@ mod fields;
 mod fingerprint;
 mod followed;
 mod monitor;
+pub(crate) mod own_writes;
 mod query;
 mod selector;
 mod sharing;
 mod sink;
+pub mod unchanged;
 mod view;
 mod watches;
 mod writes;
@@ -49,12 +51,12 @@ use self::query::{Query, Resources};
 pub(crate) use self::sink::{CachingSink, has_answered};
 use self::watches::{Coverage, Watches};
 use crate::clock::SharedClock;
-use crate::informers::{Budget, Informers};
-use crate::metrics::{CacheMetrics, Series};
-use crate::permissions::cache::{GrantedWatches, WatchUse};
+use crate::declaration::permissions::cache::{GrantedWatches, WatchUse};
 use crate::resource::DegradedStatus;
 use crate::sinks::kubernetes::KubernetesSink;
 use crate::tasks::{TaskKind, Tasks, if_some};
+use crate::telemetry::metrics::{CacheMetrics, Series};
+use crate::watching::informers::{Budget, Informers};
 
 /// The read cache of one Configurator. Clones share it. The default passes every request to the server.
 #[derive(Clone, Default)]
@@ -73,7 +75,7 @@ pub(crate) struct CacheParts {
     pub clock: SharedClock,
     pub tasks: Tasks,
     pub seed: u64,
-    pub writes: Arc<crate::own_writes::OwnWrites>,
+    pub writes: Arc<crate::cache::own_writes::OwnWrites>,
 }
 
 struct Cache {

@@ -13,10 +13,10 @@ use super::query::{Part, Query};
 use super::watches::IDLE_TIMEOUT;
 use super::{Cache, State, is_refusal};
 use crate::clock::sleep_until;
-use crate::informers::{Change, SyncState};
 use crate::resource::DegradedStatus;
 use crate::sinks::kubernetes::DEFAULT_TIMEOUT;
 use crate::tasks::if_some;
+use crate::watching::informers::{Change, SyncState};
 
 /// The time between two sweeps while a watch is unavailable or behind. Each sweep starts a round of polls.
 pub(super) const SWEEP_INTERVAL: Duration = Duration::from_secs(10);

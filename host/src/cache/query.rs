@@ -13,10 +13,10 @@ use kube::api::{ApiResource, ListParams};
 
 use super::followed::Followed;
 use super::selector::Selector;
-use crate::informers::{self, CachedObject};
 use crate::objects;
 use crate::sinks::kubernetes::{metadata, with_small_pages};
-use crate::watched::LazyObject;
+use crate::watching::informers::{self, CachedObject};
+use crate::watching::watched::LazyObject;
 
 /// One object, or a list of objects.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -10,9 +10,9 @@ use kube::runtime::watcher::Event;
 
 use super::query::Query;
 use super::{Cache, ReadCache};
-use crate::informers::{self, Events, Informer, Listener, Mark, Sharing, Subject};
 use crate::sinks::kubernetes::metadata;
-use crate::watched::LazyObject;
+use crate::watching::informers::{self, Events, Informer, Listener, Mark, Sharing, Subject};
+use crate::watching::watched::LazyObject;
 
 /// The number of objects up to which a kind counts as small.
 const FEW_OBJECTS: u32 = 100;

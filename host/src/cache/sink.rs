@@ -19,12 +19,12 @@ use super::fingerprint::Fingerprint;
 use super::query::Query;
 use super::writes::Write;
 use super::{Cache, InFlight, ReadCache, is_refusal};
-use crate::permissions::cache::WatchUse;
-use crate::redaction::Redactor;
+use crate::cache::unchanged;
+use crate::declaration::permissions::cache::WatchUse;
 use crate::sinks::kubernetes::Unserved;
 use crate::sinks::response_budget::MAX_RESPONSE_SIZE;
 use crate::sinks::{Scope, Sink};
-use crate::unchanged;
+use crate::telemetry::redaction::Redactor;
 
 /// Answers requests from the cache in their [`Scope`], and passes the others to the sink that it wraps.
 pub(crate) struct CachingSink<S>(pub(crate) Arc<S>);

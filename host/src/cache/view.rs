@@ -10,7 +10,7 @@ use configurator_core::time::Timestamp;
 
 use super::fields;
 use super::query::Query;
-use crate::informers::{CachedObject, Informer, Store};
+use crate::watching::informers::{CachedObject, Informer, Store};
 
 /// The time within which a watch must show a write. After that, the informer lists again.
 const MAX_LAG: Duration = Duration::from_secs(60);

@@ -12,9 +12,9 @@ use configurator_core::time::Timestamp;
 use super::Cache;
 use super::query::{Part, Query};
 use super::view::{Answer, View};
-use crate::informers::{Informer, Listener, Mark, SyncState};
-use crate::permissions::cache::GrantedWatches;
+use crate::declaration::permissions::cache::GrantedWatches;
 use crate::resource::DegradedStatus;
+use crate::watching::informers::{Informer, Listener, Mark, SyncState};
 
 /// The number of watches of a resource in one namespace beyond which the cache watches that namespace. The same number applies to one
 /// name in several namespaces.

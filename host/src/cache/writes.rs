@@ -16,11 +16,11 @@ use super::monitor::SWEEP_INTERVAL;
 use super::query::{Part, Query};
 use super::view::KnownChange;
 use super::{Cache, InFlight, ReadCache, is_refusal};
-use crate::informers::CachedObject;
+use crate::cache::own_writes::{Loops, Writer};
 use crate::objects::{items, text};
-use crate::own_writes::{Loops, Writer};
 use crate::sinks::Scope;
-use crate::watched::LazyObject;
+use crate::watching::informers::CachedObject;
+use crate::watching::watched::LazyObject;
 
 /// A write in progress. If it is dropped unfinished, its outcome counts as unknown.
 pub(crate) struct Write<'a> {

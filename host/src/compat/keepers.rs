@@ -5,7 +5,7 @@ use std::ops::Deref;
 
 use ref_cast::RefCast;
 
-use crate::report::{HostReport, ReconcilerReport};
+use crate::telemetry::report::{HostReport, ReconcilerReport};
 
 /// A view of a [`HostReport`].
 #[derive(RefCast)]

@@ -8,10 +8,10 @@ use kube::api::Api;
 use kube::{Client, Resource};
 use serde::de::DeserializeOwned;
 
-use crate::informers::updates::{Update, Updates};
-use crate::informers::{Events, Watch, reporting_acceptance, try_map};
-use crate::metrics::Duty;
 use crate::resource::Stored;
+use crate::telemetry::metrics::Duty;
+use crate::watching::informers::updates::{Update, Updates};
+use crate::watching::informers::{Events, Watch, reporting_acceptance, try_map};
 
 /// The kind that an event belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -7,5 +7,6 @@ pub(crate) mod kinds;
 mod overrides;
 pub mod reconciler;
 pub mod status;
+mod status_fields;
 pub mod status_reporter;
 pub mod supervisor;

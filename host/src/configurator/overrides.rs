@@ -11,7 +11,7 @@ use configurator_core::desired::marks;
 use kube::ResourceExt as _;
 use serde_json::json;
 
-use crate::permissions::WatchedResource;
+use crate::declaration::permissions::WatchedResource;
 use crate::resource::machine::{ErrorActionSpec, NodeRetrySpec, StatePlaceSpec, StateSpec};
 use crate::resource::{
     self, ConfiguratorSpec, DeletionBySpec, DeletionSpec, EventSpec, InstancePolicySpec,

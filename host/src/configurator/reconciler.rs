@@ -50,14 +50,14 @@ pub use self::webhooks::check_webhook_handlers;
 use super::status::ObservedState;
 use super::status_reporter::{HostStatuses, StatusReporter};
 use crate::deletion::sweep::{remove_records, retire_records};
-use crate::events::{HostEvent, Subject};
 use crate::host_context::HostContext;
-use crate::metrics::Series;
-use crate::observer::Notice;
-use crate::report::Reporter;
 use crate::resource;
 use crate::shards::Shards;
 use crate::tasks::{TaskKind, Tasks};
+use crate::telemetry::events::{HostEvent, Subject};
+use crate::telemetry::metrics::Series;
+use crate::telemetry::observer::Notice;
+use crate::telemetry::report::Reporter;
 use crate::tenancy::permissions::{
     PermissionReview, PermissionVerdict, ReviewOutcome, may_wait_for_permissions,
 };
@@ -342,7 +342,7 @@ impl Reconciler {
                 .running
                 .as_ref()
                 .map(|canary| canary.candidate.clone());
-            crate::random_keys::status(&worker.configurator, worker.stable(), canary)
+            crate::records::random_keys::status(&worker.configurator, worker.stable(), canary)
         });
         self.observe_diagnosis(&resource);
         self.status_reporter.publish(resource, &self.observed);

@@ -11,13 +11,13 @@ use serde::Serialize;
 
 pub use self::published::{PublishedStatus, Transition, transitions};
 pub use self::writes::{write, write_host};
-use crate::report::verdicts::to_kubernetes_time;
-pub use crate::report::verdicts::{Refusal, conditions};
-use crate::report::{MAX_LISTED, WorkerReport};
 use crate::resource::{
     CanaryStatus, ConfiguratorStatus, CountsStatus, DegradedStatus, DelayStatus, FailureStatus,
     HostCanaryStatus, HostStatus, ModeStatus, RolledBackStatus, SecureRandomStatus,
 };
+use crate::telemetry::report::verdicts::to_kubernetes_time;
+pub use crate::telemetry::report::verdicts::{Refusal, conditions};
+use crate::telemetry::report::{MAX_LISTED, WorkerReport};
 use crate::tenancy::permissions::PermissionVerdict;
 
 const HOT_LOOP: &str = "HotLoop";
@@ -479,7 +479,7 @@ fn objects_trouble(state: &ObservedState, others: &[HostStatus]) -> Option<(&'st
         .failures
         .iter()
         .chain(others.iter().flat_map(|other| &other.failures));
-    if failed.any(|failure| failure.kind == crate::report::RESTORED) {
+    if failed.any(|failure| failure.kind == crate::telemetry::report::RESTORED) {
         let message = "the host holds objects that were restored from a backup; see status.failures, and run `configurator restore`";
         return Some(("ObjectsRestored", message.into()));
     }

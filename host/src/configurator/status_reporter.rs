@@ -12,13 +12,13 @@ use tokio::sync::watch;
 use super::status::{self, ObservedState, PublishedStatus, transitions};
 use crate::clock::SharedClock;
 use crate::host_context::HostContext;
-use crate::mailbox::take_output;
-use crate::metrics::{Duty, Metrics, Series};
 use crate::objects::describe_error;
 use crate::resource::{Configurator, HostStatus};
 use crate::shards::{ConfiguratorClaim, Shards};
 use crate::tasks::liveness::Heartbeat;
 use crate::tasks::{Tasks, in_background};
+use crate::telemetry::metrics::{Duty, Metrics, Series};
+use crate::watching::mailbox::take_output;
 
 /// The delay before a scheduled status write.
 const INTERVAL: Duration = Duration::from_secs(1);

@@ -18,14 +18,14 @@ use crate::declaration::FlowSet;
 use crate::deletion::holders::KINDS_ANNOTATION;
 use crate::deletion::sweep::sweep;
 use crate::host_context::HostContext;
-use crate::informers::updates::{self, Update};
-use crate::report::{HostReport, Reporter};
 use crate::resource::flow::{ClusterFlow, Flow};
 use crate::resource::key_of;
 use crate::resource::{ClusterConfigurator, Configurator, HostStatus, Stored};
 use crate::rollout::canary::ROLLBACK_ANNOTATION;
 use crate::shards::changed;
 use crate::tasks::Tasks;
+use crate::telemetry::report::{HostReport, Reporter};
+use crate::watching::informers::updates::{self, Update};
 
 /// The annotation in which `kubectl apply` stores a copy of the resource.
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";

@@ -14,11 +14,11 @@ use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 
 use crate::clock::sleep_until;
-use crate::events::{HostEvent, Subject};
 use crate::host_context::HostContext;
-use crate::partitions::held_message;
-use crate::partitions::records::{CLOSED, MARK, Records, WARNED_IN, key_of};
+use crate::records::partitions::held_message;
+use crate::records::partitions::records::{CLOSED, MARK, Records, WARNED_IN, key_of};
 use crate::shards::{Permit, Shards, changed};
+use crate::telemetry::events::{HostEvent, Subject};
 use crate::tenancy::namespaces::NamespaceSet;
 
 /// The delay before the host looks again after a failure or a removal.

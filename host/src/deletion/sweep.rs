@@ -17,12 +17,12 @@ use kube::ResourceExt as _;
 use kube::api::{ApiResource, ListParams};
 
 use crate::cluster::faults::fault_of;
+use crate::effects::idempotency::Effects;
 use crate::host_context::HostContext;
-use crate::idempotency::Effects;
-use crate::identity::ORIGINS;
-use crate::ledger::Ledger;
 use crate::machine::state_records::StateRecords;
 use crate::objects;
+use crate::records::identity::ORIGINS;
+use crate::records::ledger::Ledger;
 use crate::resource::key_of;
 use crate::resource::{ClusterConfigurator, Configurator, segment_of};
 use crate::shards::{Permit, Shards};
@@ -158,7 +158,9 @@ async fn has_held_objects(host: &HostContext) -> Result<bool, Fault> {
         let mut failures = listed
             .iter()
             .flat_map(|found| objects::items(&found.data, "/status/failures"));
-        if failures.any(|failure| objects::text(failure, "/kind") == crate::report::RESTORED) {
+        if failures
+            .any(|failure| objects::text(failure, "/kind") == crate::telemetry::report::RESTORED)
+        {
             return Ok(true);
         }
     }

@@ -21,27 +21,22 @@ use tokio::sync::{Semaphore, watch};
 
 use super::Host;
 use crate::cache::{CacheBudgets, CachingSink, READ_CACHE_MEMORY};
-use crate::call_mode::CallMode;
 use crate::clock::{Clock, SharedClock, SystemClock};
 use crate::cluster::{self, Cluster};
-use crate::declarative::DeclarativeRequests;
-use crate::events::Publisher;
-use crate::executor::Executor;
+use crate::declaration::scope::HostScope;
+use crate::effects::call_mode::CallMode;
+use crate::effects::declarative::DeclarativeRequests;
+use crate::effects::executor::Executor;
+use crate::effects::parking::{Availability, Prober};
 use crate::first_readiness::FirstReadiness;
 use crate::host_context::{Handlers, HostContext, HostStores, Outputs, Requests, Settings};
-use crate::informers::Informers;
 use crate::machine::pending::CommandLimits;
-use crate::metrics::Metrics;
 use crate::modules::{ModuleDirectory, ModuleSource, PanicGuard, PolicyCheckedSource};
-use crate::observer::{NoObserver, RunObserver, SharedObserver};
-use crate::parking::{Availability, Prober};
-use crate::partitions::PartitionGate;
-use crate::partitions::records::Records;
-use crate::random_keys::RandomKeys;
 use crate::recording::Recorder;
-use crate::report::HostReport;
-use crate::scope::HostScope;
-use crate::seal::{HostKey, StateKey};
+use crate::records::partitions::PartitionGate;
+use crate::records::partitions::records::Records;
+use crate::records::random_keys::RandomKeys;
+use crate::records::seal::{HostKey, StateKey};
 use crate::shards::{ClaimClient, Sharding, ShardingError, Shards};
 #[cfg(not(feature = "http"))]
 use crate::sinks::AbsentSink;
@@ -56,6 +51,10 @@ use crate::sinks::secretstore::{
 };
 use crate::sinks::{Sink, Sinks};
 use crate::tasks::Tasks;
+use crate::telemetry::events::Publisher;
+use crate::telemetry::metrics::Metrics;
+use crate::telemetry::observer::{NoObserver, RunObserver, SharedObserver};
+use crate::telemetry::report::HostReport;
 use crate::tenancy::Tenancy;
 use crate::tenancy::namespaces::Namespaces;
 use crate::tenancy::permissions::MAX_REVIEWS;
@@ -63,6 +62,7 @@ use crate::tenancy::policies::{DefaultPolicy, Policies};
 use crate::tenancy::quota_usage::QuotaUsage;
 use crate::tenancy::requesters::Requesters;
 use crate::tenancy::run_rates::RunRates;
+use crate::watching::informers::Informers;
 use crate::webhooks::{Caller, WebhookOptions, Webhooks};
 
 /// The reason why building a host failed.
@@ -518,7 +518,7 @@ impl HostBuilder {
         let secretstore = SecretstoreSink::new(secret_store.clone(), generator.clone())
             .partitions(partitions.clone());
         let http = self.http_sink.unwrap_or(default_http);
-        let endpoints = crate::endpoints::with_credentials(
+        let endpoints = crate::effects::endpoints::with_credentials(
             http.clone(),
             cluster.client.clone(),
             self.webhooks.as_ref().and_then(Caller::secret),

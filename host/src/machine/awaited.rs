@@ -12,8 +12,8 @@ use futures::StreamExt as _;
 use kube::api::{ApiResource, DynamicObject, PartialObjectMeta};
 use kube::{Client, ResourceExt};
 
-use crate::informers::updates::{self, Update, Updates};
-use crate::informers::{self, Revocations, Watch};
+use crate::watching::informers::updates::{self, Update, Updates};
+use crate::watching::informers::{self, Revocations, Watch};
 
 type Metadata = PartialObjectMeta<DynamicObject>;
 

@@ -24,16 +24,16 @@ use super::state_store::StateStore;
 use crate::clock::SharedClock;
 use crate::cluster::faults::fault_of;
 use crate::cluster::race::Race;
-use crate::informers::updates::{self, Update, Updates};
-use crate::informers::{Events, WatchError, try_map};
-use crate::metrics::Series;
 use crate::resource::Stored;
 use crate::resource::command::{
     Command, CommandPhase, CommandStatus, CommandVerb, ConfiguratorKind, ConfiguratorReference,
     RequesterStatus,
 };
 use crate::resource::machine::RecoverFromSpec;
-use crate::watched::LazyObject;
+use crate::telemetry::metrics::Series;
+use crate::watching::informers::updates::{self, Update, Updates};
+use crate::watching::informers::{Events, WatchError, try_map};
+use crate::watching::watched::LazyObject;
 
 /// The maximum number of concurrent Command tasks of one worker.
 const MAX_CONCURRENT_TASKS: usize = 8;

@@ -6,7 +6,7 @@ use configurator_core::fault::Fault;
 use parking_lot::Mutex;
 use serde_json::Value;
 
-use crate::redaction::Redacted;
+use crate::telemetry::redaction::Redacted;
 
 /// The status fields that all handlers have returned so far. An apply removes the fields that it omits, so each apply must contain all
 /// fields.

@@ -5,7 +5,7 @@ use configurator_core::machine::action::MachineNotice;
 use configurator_core::machine::tree::RecoverFrom;
 use configurator_core::run::RunMember;
 
-use crate::events::{HostEvent, Subject};
+use crate::telemetry::events::{HostEvent, Subject};
 
 /// Returns the Event for a notice, or `None` for a routine notice, such as the start of a step.
 pub(crate) fn event_of(

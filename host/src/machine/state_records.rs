@@ -20,11 +20,11 @@ use configurator_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::idempotency::EFFECTS;
-use crate::identity::ORIGINS;
+use crate::effects::idempotency::EFFECTS;
 use crate::objects;
+use crate::records::identity::ORIGINS;
+use crate::records::seal::random;
 use crate::resource::segment_of;
-use crate::seal::random;
 use crate::sinks::configstore::{Condition, ConfigStore, Fence, segments_below};
 
 const REVISIONS: &str = "revisions/";

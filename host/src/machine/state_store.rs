@@ -51,7 +51,7 @@ use super::state_records::{Entry, Position, StateRecords};
 use crate::cache::ReadCache;
 use crate::cluster::faults::fault_of;
 use crate::objects;
-use crate::seal::HostKey;
+use crate::records::seal::HostKey;
 use crate::sinks::configstore::{ConfigStore, Fence};
 
 /// The maximum size of a state in an object or ConfigMap, in bytes.

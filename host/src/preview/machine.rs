@@ -20,7 +20,7 @@ use super::owners::Owner;
 use super::runner::{Runner, StopReason};
 use crate::machine::state_store::{LoadedState, StateStore};
 use crate::run::turn::missing_handler;
-use crate::watched::is_marked_cancelled;
+use crate::watching::watched::is_marked_cancelled;
 
 /// The maximum number of events in one preview. A handler that polls would otherwise loop, because it never sees the effect of its writes.
 const MAX_EVENTS: usize = 200;

@@ -30,7 +30,7 @@ pub use self::request::{DEFAULT_LIMIT, DEFAULT_TIMEOUT_SECONDS, PreviewRequest, 
 use self::runner::Runner;
 use crate::cluster::impersonation::{acting_as, acting_as_user};
 use crate::configurator::reconciler::preview::{PreviewConfigurator, load};
-pub use crate::dry_run::change::{Approximation, Change, ChangeAction, FieldChange};
+pub use crate::effects::dry_run::change::{Approximation, Change, ChangeAction, FieldChange};
 use crate::host_context::HostContext;
 use crate::{objects, resource};
 

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::{PreviewError, Subject};
 use crate::configurator::reconciler::preview::PreviewConfigurator;
-use crate::dry_run::dry_run_client;
+use crate::effects::dry_run::dry_run_client;
 use crate::objects::{self, text};
 use crate::resource::key_of;
 

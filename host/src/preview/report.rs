@@ -5,8 +5,8 @@
 use configurator_core::request::ObjectRef;
 use serde::{Deserialize, Serialize};
 
-use crate::dry_run::change::{Change, ChangeAction};
-use crate::redaction::{REDACTED, Redact, Redactor};
+use crate::effects::dry_run::change::{Change, ChangeAction};
+use crate::telemetry::redaction::{REDACTED, Redact, Redactor};
 
 /// The changes that a Configurator would make.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

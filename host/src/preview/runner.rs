@@ -18,29 +18,29 @@ use tokio::sync::mpsc;
 
 use super::owners::{Origin, Owner};
 use super::{Approximation, ChangeAction, OwnerPreview, machine};
-use crate::call_mode::CallMode;
 use crate::configurator::reconciler::preview::PreviewConfigurator;
-use crate::declarative::DeclarativeRequests;
 use crate::deletion::finalizer::finalizer_name;
-use crate::dry_run::{
+use crate::effects::call_mode::CallMode;
+use crate::effects::declarative::DeclarativeRequests;
+use crate::effects::dry_run::{
     AttributingSink, ConfigOverlay, DryRunKubernetes, Journal, SecretOverlay, UnsentSink, diff,
     dry_run_client,
 };
-use crate::events::{HostEvent, Publisher};
-use crate::executor::{Executor, IdempotencyKeys, ReadyConditions, SendContext};
+use crate::effects::executor::{Executor, IdempotencyKeys, ReadyConditions, SendContext};
 use crate::host_context::HostContext;
-use crate::identity::Origins;
-use crate::metrics::{Metrics, SetMetrics};
-use crate::redaction::Source;
+use crate::records::identity::Origins;
+use crate::records::seal::HostKey;
 use crate::restore::Detector;
-use crate::seal::HostKey;
 use crate::sets::{InventoryStore, ServedKinds, SetRun, Sets, Stores};
 use crate::sinks::Sinks;
 use crate::sinks::configstore::ConfigstoreSink;
 use crate::sinks::response_budget::PausedResponses;
 use crate::sinks::secretstore::SecretstoreSink;
 use crate::tasks::Tasks;
-use crate::watched::LazyObject;
+use crate::telemetry::events::{HostEvent, Publisher};
+use crate::telemetry::metrics::{Metrics, SetMetrics};
+use crate::telemetry::redaction::Source;
+use crate::watching::watched::LazyObject;
 
 /// The environment of one owner's preview. Its sinks, stores, metrics and Events are separate from those of the host.
 pub(super) struct Runner<'a> {

@@ -8,7 +8,7 @@ use configurator_core::rounds::READ_PREFIX;
 
 use super::RecordedCall;
 use crate::objects::text;
-use crate::redaction::results_in;
+use crate::telemetry::redaction::results_in;
 
 /// The prefix of the names of releases' records in the secret store.
 const RECORDS: &str = "charts/";

@@ -17,7 +17,7 @@ use super::parts::{self, Part};
 use super::placeholder::{Placeholders, ReplaceError, Replacer};
 use super::recorder::Recorder;
 use super::{RecordedCall, Recording, random_values, recorded_form, result_as_json, stored_result};
-use crate::call_mode::CallMode;
+use crate::effects::call_mode::CallMode;
 use crate::tasks::mutex::lock;
 
 /// The maximum number of calls per recording. Pipelines can make thousands in one run, and each call keeps its input and output in memory.

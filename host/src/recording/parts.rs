@@ -14,7 +14,7 @@ use configurator_core::request::{
 use configurator_core::result::{HttpResponse, RequestResult, ResultEntry};
 
 use crate::objects::text;
-use crate::redaction::is_container_output;
+use crate::telemetry::redaction::is_container_output;
 
 /// A part of a call.
 pub enum Part<'p> {

@@ -12,7 +12,7 @@ use serde_json::{Map, Number, Value};
 use sha2::Sha256;
 
 use super::parts::Part;
-use crate::redaction::{
+use crate::telemetry::redaction::{
     Finder, MIN_LENGTH, base64_encodings, encodings, is_encoded, is_padding, noted_secrets, trimmed,
 };
 

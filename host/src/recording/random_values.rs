@@ -6,7 +6,7 @@ use configurator_core::document::Document;
 use serde_json::Value;
 
 use super::placeholder::parse_embedded_json;
-use crate::redaction::MIN_LENGTH;
+use crate::telemetry::redaction::MIN_LENGTH;
 
 /// The memory for remembered values, in bytes.
 const MAX_SIZE: usize = 1 << 20;

@@ -17,9 +17,9 @@ use super::random_values::RecentValues;
 use super::ring::Ring;
 use super::{Backlog, IndexEntry, Recording, VERSION};
 use crate::clock::SharedClock;
-use crate::metrics::RecordingMetrics;
 use crate::resource::segment_of;
 use crate::tasks::mutex::lock;
+use crate::telemetry::metrics::RecordingMetrics;
 
 /// The default size limit of a folder of recordings: 1 GiB.
 pub const DEFAULT_RECORDINGS_SIZE: u64 = 1 << 30;

@@ -14,15 +14,15 @@ use tokio::sync::OnceCell;
 
 use super::unclaimed::{Unclaimed, is_fresh};
 use crate::deletion::finalizer::finalizer_name;
-use crate::idempotency::Effects;
-use crate::identity::{Arrivals, Marks, Origins};
-use crate::ledger::Ledger;
+use crate::effects::idempotency::Effects;
 use crate::machine::state_records::StateRecords;
 use crate::objects::text;
-use crate::seal::HostKey;
+use crate::records::identity::{Arrivals, Marks, Origins};
+use crate::records::ledger::Ledger;
+use crate::records::seal::HostKey;
 use crate::sets::InventoryStore;
 use crate::sinks::configstore::ConfigStore;
-use crate::watched::LazyObject;
+use crate::watching::watched::LazyObject;
 
 /// The identities under which each name has records.
 type Namesakes = HashMap<ObjectRef, Vec<Identity>>;

@@ -22,16 +22,16 @@ pub(crate) use self::detection::Detector;
 use self::remains::Seen;
 use self::transfer::Transfer;
 use crate::cluster::faults::fault_of;
-use crate::identity::Origins;
-use crate::informers::{self, Watch};
 use crate::machine::state_store::StateStore;
-use crate::partitions::cluster::Clearance;
+use crate::records::identity::Origins;
+use crate::records::partitions::cluster::Clearance;
+use crate::records::seal::{HostKey, StateKey, random};
 use crate::resource::segment_of;
-use crate::seal::{HostKey, StateKey, random};
 use crate::sinks::configstore::ConfigStore;
 use crate::sinks::secretstore::SecretStore;
 use crate::store_restore::{Decisions, StoreRestore};
-use crate::watched::LazyObject;
+use crate::watching::informers::{self, Watch};
+use crate::watching::watched::LazyObject;
 use crate::{objects, reseal};
 
 /// The number of objects in transfer at a time.

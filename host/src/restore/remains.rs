@@ -12,11 +12,11 @@ use kube::api::ApiResource;
 use super::Restore;
 use super::unclaimed::cluster_of;
 use crate::cluster::faults::fault_of;
-use crate::informers::{self, Watch};
 use crate::machine::state_records::StateRecords;
 use crate::objects::{self, text};
 use crate::resource::object_set::ObjectSet;
-use crate::watched::LazyObject;
+use crate::watching::informers::{self, Watch};
+use crate::watching::watched::LazyObject;
 
 const REMEDY: &str = "to use it, restore its Configurator and its object, in place of an object that has started anew, and repeat the command";
 

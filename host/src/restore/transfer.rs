@@ -13,14 +13,14 @@ use super::unclaimed::is_fresh;
 use super::{Detector, Outcome, Restore, invalid, matches};
 use crate::cluster::faults::fault_of;
 use crate::deletion::finalizer::finalizer_name;
-use crate::idempotency::Effects;
-use crate::identity::OriginRecord;
-use crate::ledger::Ledger;
+use crate::effects::idempotency::Effects;
 use crate::machine::commands;
 use crate::machine::state_store::{RestoredState, StateStore};
 use crate::objects;
+use crate::records::identity::OriginRecord;
+use crate::records::ledger::Ledger;
 use crate::sets::{RestoredInventory, history_name};
-use crate::watched::LazyObject;
+use crate::watching::watched::LazyObject;
 
 #[derive(Clone, Copy)]
 pub(super) struct Transfer<'a> {

@@ -16,7 +16,7 @@ use crate::cluster::faults::fault_of;
 /// The result of the last search.
 #[derive(Default)]
 pub(super) struct Unclaimed {
-    /// The count of [`Arrivals`](crate::identity::Arrivals) before the search.
+    /// The count of [`Arrivals`](crate::records::identity::Arrivals) before the search.
     searched_at: Option<u64>,
     /// The identities for each name, each with its `ObjectSet`, or `None` for the record of a machine.
     names: HashMap<ObjectRef, Vec<(Identity, Option<ObjectRef>)>>,

@@ -12,12 +12,12 @@ use configurator_guest::runtime::GuestRuntime;
 use parking_lot::{Mutex, MutexGuard};
 
 use super::admitted::demands_another_signature;
-use crate::call_mode::CallMode;
+use crate::effects::call_mode::CallMode;
 use crate::host_context::HostContext;
 use crate::modules::{ModulePolicies, ModuleSource, SourceError};
 use crate::recording::Recorder;
 use crate::resource::{Configurator, ModuleSpec};
-use crate::source_code::history::SourceHistory;
+use crate::rollout::source_code::history::SourceHistory;
 use crate::tenancy::policies::Policies;
 
 /// The maximum number of cached modules.

@@ -30,19 +30,19 @@ use tracing::Instrument as _;
 pub use self::context::RunContext;
 use super::sending::{self, Sending};
 use super::slots::SlotUser;
-use crate::call_mode::CallMode;
-use crate::endpoints::pacing::Admission;
-use crate::executor::{GraphPlan, ReadyConditions, SendContext};
-use crate::idempotency::{KeyedPlan, RunEffects};
+use crate::effects::call_mode::CallMode;
+use crate::effects::endpoints::pacing::Admission;
+use crate::effects::executor::{GraphPlan, ReadyConditions, SendContext};
+use crate::effects::idempotency::{KeyedPlan, RunEffects};
+use crate::effects::open_call::OpenCall;
 use crate::machine::awaited::AwaitedObject;
 use crate::machine::handler_status::HandlerStatus;
-use crate::open_call::OpenCall;
 use crate::recording::RecordingInProgress;
-use crate::redaction::{Reach, Redact as _, Redacted, Redactor, Source};
 use crate::run::turn::{Checkpoint, MachineMemory, SetClaim};
 use crate::sets::SetRun;
 use crate::shards::Permit;
 use crate::sinks::response_budget::{PausedResponses, RunResponses};
+use crate::telemetry::redaction::{Reach, Redact as _, Redacted, Redactor, Source};
 
 /// The state needed to resume a paused run or machine.
 #[derive(Debug)]
@@ -567,7 +567,7 @@ impl Driver {
     async fn request_send_permission(
         &mut self,
         plan: &Plan,
-        keys: &crate::executor::IdempotencyKeys,
+        keys: &crate::effects::executor::IdempotencyKeys,
     ) -> Result<(), Failure> {
         let (grant, permission) = oneshot::channel();
         if let Some((machine, token)) = self.machine.as_ref().zip(self.run.token()) {

@@ -8,10 +8,10 @@ use configurator_core::run::{Run, RunStart};
 use configurator_guest::owner::owner_of;
 
 use super::driver::RunContext;
-use crate::redaction::{Redactor, Source};
 use crate::sets::Unattended;
 use crate::shards::Permit;
 use crate::sinks::response_budget::PausedResponses;
+use crate::telemetry::redaction::{Redactor, Source};
 
 impl RunContext {
     /// Brings the status of an object's set up to date. No run may use the set meanwhile.

@@ -9,9 +9,9 @@ use super::driver::RunContext;
 use crate::cluster::faults::{fault_of, is_uid_mismatch};
 use crate::cluster::race::Race;
 use crate::deletion::finalizer::Finalizer;
-use crate::events::{HostEvent, Subject};
 use crate::objects;
 use crate::shards::Permit;
+use crate::telemetry::events::{HostEvent, Subject};
 
 impl RunContext {
     /// Marks an object, unless it has its mark. A refusal is only reported, because the roles of earlier releases lack the rule.

@@ -4,6 +4,7 @@ pub mod driver;
 mod inspection;
 mod marking;
 pub(crate) mod object_status;
+pub(crate) mod tick_records;
 
 pub(crate) mod progress;
 mod sending;

@@ -18,12 +18,12 @@ use serde_json::{Value, json};
 use super::driver::RunContext;
 
 use super::progress::Progress;
+use crate::cache::unchanged::Apply;
 use crate::cluster::faults::{fault_of, is_uid_mismatch};
 use crate::cluster::race::Race;
+use crate::declaration::permissions::WatchedResource;
 use crate::objects;
-use crate::permissions::WatchedResource;
-use crate::redaction::Redacted;
-use crate::unchanged::Apply;
+use crate::telemetry::redaction::Redacted;
 
 impl RunContext {
     /// Applies the status fields of a machine's nodes. A late event could not repeat them, so the cache skips nothing. Returns the object,

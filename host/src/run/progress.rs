@@ -13,10 +13,10 @@ use configurator_core::time::Timestamp;
 use parking_lot::Mutex;
 
 use super::driver::RunContext;
-use crate::cause;
-use crate::events::{HostEvent, Subject};
-use crate::redaction::{Redact, Redacted, Redactor};
 use crate::resource::{Cause, FailureStatus};
+use crate::telemetry::cause;
+use crate::telemetry::events::{HostEvent, Subject};
+use crate::telemetry::redaction::{Redact, Redacted, Redactor};
 
 /// The maximum length of a message in a status, in characters.
 pub(crate) const MAX_MESSAGE: usize = 1024;

@@ -3,8 +3,8 @@
 use configurator_core::plan::{Plan, PlannedStep};
 use tokio::sync::oneshot;
 
-use crate::executor::IdempotencyKeys;
-use crate::redaction::{Redacted, Redactor};
+use crate::effects::executor::IdempotencyKeys;
+use crate::telemetry::redaction::{Redacted, Redactor};
 
 /// The number of requests that a state describes.
 const MAX_REQUESTS: usize = 10;

@@ -14,7 +14,7 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::oneshot;
 
 use crate::clock::SharedClock;
-use crate::mailbox::Mailbox;
+use crate::watching::mailbox::Mailbox;
 
 /// The time after which a call counts as long.
 const LONG_CALL: Duration = Duration::from_millis(20);

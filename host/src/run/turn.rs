@@ -57,7 +57,7 @@ use crate::rollout::pinned_modules::PinnedModules;
 use crate::run::driver::{PausedWork, RunContext, RunReport, SendingGate};
 use crate::run::slots::Slot;
 use crate::shards::Permit;
-use crate::watched::is_marked_cancelled;
+use crate::watching::watched::is_marked_cancelled;
 
 /// The maximum time that the config store may lag behind the newest state revision while steps run back to back.
 const RECORD_AFTER: Duration = Duration::from_secs(1);

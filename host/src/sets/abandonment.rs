@@ -12,8 +12,8 @@ use serde_json::Value;
 use super::reconcile::SetRun;
 use super::registry::TakenSet;
 use super::turn::Goal;
-use crate::events::HostEvent;
 use crate::shards::Permit;
+use crate::telemetry::events::HostEvent;
 
 /// The maximum length of the reason in an Event, in characters.
 const MAX_REASON: usize = 256;

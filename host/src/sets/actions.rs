@@ -34,16 +34,16 @@ use super::stores::{Stores, if_found};
 use super::turn::Goal;
 use super::watched_kinds::WatchedKind;
 use crate::clock::SharedClock;
-use crate::executor::Executor;
-use crate::executor::scope_for;
-use crate::metrics::Metrics;
+use crate::effects::executor::Executor;
+use crate::effects::executor::scope_for;
 use crate::objects::text;
-use crate::redaction::Redactor;
-use crate::seal::StateKey;
+use crate::records::seal::StateKey;
 use crate::shards::Permit;
 use crate::sinks::configstore::Companion;
 use crate::sinks::response_budget::RunResponses;
-use crate::watched::without_managed_fields;
+use crate::telemetry::metrics::Metrics;
+use crate::telemetry::redaction::Redactor;
+use crate::watching::watched::without_managed_fields;
 
 /// Executes the actions of one run.
 #[derive(Clone, Copy)]
@@ -59,8 +59,8 @@ pub(super) struct MemberActions<'a> {
     pub(super) metrics: &'a Metrics,
     pub(super) clock: &'a SharedClock,
     pub(super) stores: &'a Stores,
-    pub(super) publisher: &'a crate::events::RunPublisher,
-    pub(super) journal: Option<&'a crate::dry_run::Journal>,
+    pub(super) publisher: &'a crate::telemetry::events::RunPublisher,
+    pub(super) journal: Option<&'a crate::effects::dry_run::Journal>,
     pub(super) cache: Option<&'a MemberCache>,
     /// If set, the observation of a member fails while no watch or listing can keep it current.
     pub(super) watcher: Option<&'a super::registry::Sets>,

@@ -11,7 +11,7 @@ use super::inventory::receipts::Receipt;
 use super::kinds::ServedKind;
 use super::live::{LiveSet, object_of};
 use super::snapshot::ReadSource;
-use crate::seal::StateKey;
+use crate::records::seal::StateKey;
 
 /// The length of a keyed hash in a receipt, in characters of Base64.
 const HASH_LENGTH: usize = 11;

@@ -32,10 +32,10 @@ use super::states::State;
 use super::stores::StoreRequests;
 use super::turn::Goal;
 use crate::cluster::faults::fault_of;
-use crate::events::{HostEvent, Subject};
 use crate::objects::{self, text};
 use crate::resource::object_set::{ObjectSet, ObjectSetStatus, OnDeleteSpec};
 use crate::shards::Permit;
+use crate::telemetry::events::{HostEvent, Subject};
 
 const PREFIX: &str = "retained/";
 

@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use super::actions::MemberActions;
 use crate::objects::{self, items, text};
-use crate::watched::ORPHAN;
+use crate::watching::watched::ORPHAN;
 
 /// The number of objects of one kind that the host lists in addition to the members.
 const MAX_OBJECTS: usize = 500;

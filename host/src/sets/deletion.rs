@@ -20,9 +20,9 @@ use super::registry::{Inbox, TakenSet};
 use super::states::State;
 use super::turn::{Goal, HoldReason};
 use crate::cluster::faults::fault_of;
-use crate::events::HostEvent;
 use crate::objects;
 use crate::shards::Permit;
+use crate::telemetry::events::HostEvent;
 
 /// The interval at which the host retries the cleanup after a Namespace that is gone.
 const CLEANUP_INTERVAL: Duration = Duration::from_secs(20);
@@ -58,7 +58,7 @@ impl SetRun<'_> {
                 .iter()
                 .flat_map(|live| &live.metadata.finalizers)
                 .flatten()
-                .any(|name| name == crate::watched::ORPHAN)
+                .any(|name| name == crate::watching::watched::ORPHAN)
         {
             self.sets.set_orphaning(&member.uid, true);
         }

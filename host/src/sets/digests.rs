@@ -6,7 +6,7 @@ use configurator_core::desired::DesiredEntry;
 use configurator_core::run::SetRequest;
 
 use super::transient::{has_transient_dependency, lasting_entry};
-use crate::seal::StateKey;
+use crate::records::seal::StateKey;
 
 /// The digests of a set. They are keyed hashes, because entries may contain secrets.
 pub(super) struct Digests {

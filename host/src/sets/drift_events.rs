@@ -5,7 +5,7 @@ use configurator_core::graph::member::MemberKey;
 use super::live::LiveSet;
 use super::reconcile::SetRun;
 use super::refusals::FIELD_CONFLICT_MESSAGE;
-use crate::events::HostEvent;
+use crate::telemetry::events::HostEvent;
 
 impl SetRun<'_> {
     /// Reports drift that only a replacement could repair.

@@ -9,8 +9,8 @@ use configurator_core::request::Readiness;
 use serde::{Deserialize, Serialize};
 
 use super::live::{Conditions, LiveSet};
-use crate::redaction::{Reach, Redactor};
-use crate::seal::StateKey;
+use crate::records::seal::StateKey;
+use crate::telemetry::redaction::{Reach, Redactor};
 
 /// What the last entry of a member expected of it. It affects only the status of the set.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

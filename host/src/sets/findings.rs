@@ -57,7 +57,7 @@ impl Finding<'_> {
             (Self::Unreadable(fault), _) => Verdict::Unready(
                 Unknown,
                 fault.message.clone(),
-                Some(crate::cause::of_fault(fault)),
+                Some(crate::telemetry::cause::of_fault(fault)),
             ),
             (Self::Checked(Health::Ready), _)
             | (Self::Presumed(Health::Ready), None | Some(Unknown)) => Verdict::Ready,

@@ -23,7 +23,7 @@ use super::registry::{MemberObservation, Sets};
 use super::snapshot::{MemberSnapshot, ReadSource, content_hash, is_known};
 use super::watched_kinds::WatchedKind;
 use crate::clock::SharedClock;
-use crate::metrics::{IdleGuard, SetMetrics};
+use crate::telemetry::metrics::{IdleGuard, SetMetrics};
 
 /// The longest time between two searches for idle sets.
 const MAX_SCAN_INTERVAL: Duration = Duration::from_secs(5);

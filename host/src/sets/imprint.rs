@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::applied::keyed_hash;
 use crate::objects::text;
-use crate::seal::StateKey;
+use crate::records::seal::StateKey;
 
 /// The FNV-1a hash of a path. Inventories store it, so its steps must never change.
 type Path = u32;

@@ -21,10 +21,10 @@ use super::registry::TakenSet;
 use super::states::{MemberState, State};
 use super::turn::{Goal, HoldReason};
 use super::{permissions, status};
-use crate::events::HostEvent;
-use crate::metrics::MemberCounts;
 use crate::resource::Cause;
 use crate::resource::object_set::{MemberStatus, ObjectSetStatus};
+use crate::telemetry::events::HostEvent;
+use crate::telemetry::metrics::MemberCounts;
 
 /// The number of times that one inspection starts over because members have changed meanwhile.
 const MAX_ROUNDS: usize = 8;

@@ -218,7 +218,8 @@ fn served(resource: &ApiResource, capabilities: &ApiCapabilities) -> ServedKind 
         kind: resource.kind.clone(),
         plural: resource.plural.clone(),
         is_namespaced: capabilities.scope == Scope::Namespaced,
-        has_status: crate::permissions::WatchedResource::of(resource, capabilities).has_status,
+        has_status: crate::declaration::permissions::WatchedResource::of(resource, capabilities)
+            .has_status,
     }
 }
 

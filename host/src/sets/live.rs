@@ -32,11 +32,11 @@ use super::snapshot::{MemberSnapshot, ReadSource, content_hash, is_known};
 use super::status::Revisions;
 use super::transient::is_gate;
 use super::waits::Wait;
+use crate::effects::readiness::ReadyWhen;
 use crate::objects::text;
-use crate::readiness::ReadyWhen;
-use crate::redaction::Redactor;
+use crate::records::seal::StateKey;
 use crate::resource::Cause;
-use crate::seal::StateKey;
+use crate::telemetry::redaction::Redactor;
 
 /// The inventory of a set, the observed state of its members, and the entries that a handler last returned.
 pub(crate) struct LiveSet {

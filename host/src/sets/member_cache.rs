@@ -23,10 +23,10 @@ use super::requests::MemberRequests;
 use super::snapshot::ReadSource;
 use super::watched_kinds::WatchedKind;
 use crate::clock::SharedClock;
-use crate::informers::updates::Update;
-use crate::informers::{Budget, CachedObject, Store};
 use crate::objects::text;
-use crate::watched::LazyObject;
+use crate::watching::informers::updates::Update;
+use crate::watching::informers::{Budget, CachedObject, Store};
+use crate::watching::watched::LazyObject;
 
 /// The time for which a set waits for the first listing of its members.
 const LISTING_TIMEOUT: Duration = Duration::from_secs(10);

@@ -13,8 +13,8 @@ use configurator_core::graph::removal::RemovalState;
 use configurator_core::time::Timestamp;
 
 use super::status;
-use crate::metrics::MemberCounts;
 use crate::resource::object_set::ObjectSetStatus;
+use crate::telemetry::metrics::MemberCounts;
 
 /// The maximum number of failed entries that a message names.
 const MAX_NAMED_ENTRIES: usize = 3;

@@ -23,14 +23,14 @@ use super::live::LiveSet;
 use super::reconcile::{SetRun, invalid, restart_instead_of_resend};
 use super::refusals::is_namespace_ending;
 use super::transient::is_transient;
-use crate::endpoints::pacing::Admission;
-use crate::executor::{IdempotencyKeys, SendContext};
+use crate::effects::endpoints::pacing::Admission;
+use crate::effects::executor::{IdempotencyKeys, SendContext};
+use crate::effects::readiness::ReadyWhen;
 use crate::objects::text;
-use crate::readiness::ReadyWhen;
-use crate::redaction::{Reach, Redactor};
+use crate::records::seal::StateKey;
 use crate::resource::object_set::SentRequest;
-use crate::seal::StateKey;
 use crate::sinks::cipher::Cipher;
+use crate::telemetry::redaction::{Reach, Redactor};
 
 /// The maximum size of one set's requests, in bytes. The host stores them in the set's `ObjectSet`.
 const MAX_BYTES: usize = 256 << 10;

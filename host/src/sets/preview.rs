@@ -17,8 +17,8 @@ use super::snapshot::ReadSource;
 use super::states::State;
 use super::transient::is_transient;
 use super::turn::{Goal, HoldReason};
-use crate::dry_run::Journal;
-use crate::dry_run::change::ChangeAction;
+use crate::effects::dry_run::Journal;
+use crate::effects::dry_run::change::ChangeAction;
 use crate::objects::text;
 
 impl SetRun<'_> {

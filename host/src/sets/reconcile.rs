@@ -40,14 +40,14 @@ use super::transient::{has_transient_dependency, is_transient};
 use super::turn::{Goal, HoldReason};
 use super::{abandonment, permissions, pre_terminate};
 use crate::clock::SharedClock;
-use crate::dry_run::Journal;
-use crate::events::{RunPublisher, Subject};
-use crate::executor::Executor;
-use crate::metrics::Metrics;
-use crate::redaction::Redactor;
+use crate::effects::dry_run::Journal;
+use crate::effects::executor::Executor;
 use crate::resource::object_set::{ObjectSetStatus, SetOwner};
 use crate::shards::Permit;
 use crate::sinks::response_budget::RunResponses;
+use crate::telemetry::events::{RunPublisher, Subject};
+use crate::telemetry::metrics::Metrics;
+use crate::telemetry::redaction::Redactor;
 
 /// The number of digest digits in the name of a change.
 const CHANGE_NAME_DIGITS: usize = 12;

@@ -6,7 +6,7 @@ use configurator_core::graph::member::MemberKey;
 
 use crate::cluster::faults::is_immutable;
 use crate::cluster::race::Race;
-use crate::permissions::delegation;
+use crate::declaration::permissions::delegation;
 
 /// The message text with which servers reject an apply that conflicts with another field manager.
 pub(super) const FIELD_CONFLICT_MESSAGE: &str = "Apply failed with";

@@ -27,11 +27,11 @@ use super::snapshot::ReadSource;
 use super::states::State;
 use super::stores::Stores;
 use super::watched_kinds::{WatchedKind, WatchedKinds};
-use crate::informers::Budget;
-use crate::metrics::{SetCounts, SetMetrics};
+use crate::records::seal::HostKey;
 use crate::resource::object_set::SetOwner;
-use crate::seal::HostKey;
-use crate::watched::LazyObject;
+use crate::telemetry::metrics::{SetCounts, SetMetrics};
+use crate::watching::informers::Budget;
+use crate::watching::watched::LazyObject;
 
 /// The sets of one Configurator. The registry holds each set until a run takes it.
 pub(crate) struct Sets {

@@ -15,13 +15,13 @@ use configurator_core::graph::removal::RemovalState;
 use configurator_core::time::Timestamp;
 
 use super::states::{MemberState, State};
-use crate::metrics::{MemberCounts, SetCounts};
-use crate::redaction::{Reach, Redact, Redactor};
-use crate::report::verdicts::conditions::READY;
 use crate::resource::Cause;
 use crate::resource::object_set::{
     MAX_LISTED_MEMBERS, MemberCause, MemberStatus, ObjectSetStatus, SetCondition, SetOwner,
 };
+use crate::telemetry::metrics::{MemberCounts, SetCounts};
+use crate::telemetry::redaction::{Reach, Redact, Redactor};
+use crate::telemetry::report::verdicts::conditions::READY;
 
 /// The maximum length of a reason, in characters.
 const MAX_REASON: usize = 1024;

@@ -34,10 +34,10 @@ use super::snapshot::ReadSource;
 use super::status;
 use super::watched_kinds::WatchedKind;
 use super::window::{StartPermits, Window};
-use crate::cause::canary::is_conclusive;
 use crate::clock::sleep_until;
-use crate::metrics::MemberCounts;
 use crate::resource::object_set::ObjectSetStatus;
+use crate::telemetry::cause::canary::is_conclusive;
+use crate::telemetry::metrics::MemberCounts;
 
 /// The interval at which a long attempt publishes the status of its set.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
@@ -327,7 +327,7 @@ impl SetRun<'_> {
         now: Timestamp,
     ) -> Rejection {
         set.causes
-            .insert(key.clone(), crate::cause::of_fault(&fault));
+            .insert(key.clone(), crate::telemetry::cause::of_fault(&fault));
         let attempts = set.attempts.entry(key.clone()).or_default();
         let refusal = Refusal::of(&fault);
         let is_member = set

@@ -22,7 +22,7 @@ use super::live::LiveSet;
 use super::reconcile::{SetRun, invalid};
 use super::registry::Sets;
 use super::status::Revisions;
-use crate::seal::StateKey;
+use crate::records::seal::StateKey;
 use crate::sinks::cipher::Cipher;
 use crate::sinks::secretstore::Secret;
 

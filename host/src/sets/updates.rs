@@ -18,9 +18,9 @@ use super::reconcile::invalid;
 use super::refusals::Refusal;
 use super::requests::{MemberRequests, Target, document};
 use super::snapshot::ReadSource;
+use crate::cache::unchanged::Apply;
 use crate::objects::text;
 use crate::resource::SetsSpec;
-use crate::unchanged::Apply;
 
 /// The annotation in the object of an adopting entry whose change repeats the transfer of fields.
 const ADOPTION: &str = "configurator.dev/adoption";

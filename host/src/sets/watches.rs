@@ -26,9 +26,9 @@ use super::registry::{MemberObservation, Sets};
 use super::watched_kinds::WatchedKind;
 use crate::cache::ReadCache;
 use crate::clock::SharedClock;
-use crate::informers::updates::{self, Update, Updates};
-use crate::informers::{self, Events, Revocations, Sharing, Subject, Watch, WatchError};
-use crate::watched::LazyObject;
+use crate::watching::informers::updates::{self, Update, Updates};
+use crate::watching::informers::{self, Events, Revocations, Sharing, Subject, Watch, WatchError};
+use crate::watching::watched::LazyObject;
 
 /// The number of namespaces at which the host watches a kind cluster-wide. The cluster-wide watch stays until the number drops to half of
 /// this.

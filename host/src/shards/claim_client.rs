@@ -29,9 +29,9 @@ use super::health::problem_of;
 use super::leases::{self, GROUP_LABEL, fence_name, wall_clock};
 use super::{ConfiguratorClaim, Shards};
 use crate::cluster::race::Race;
-use crate::metrics::HostProblem;
 use crate::objects::describe_error;
 use crate::sinks::configstore::{ConfigStore, CurrentFence};
+use crate::telemetry::metrics::HostProblem;
 
 /// The name prefix of claims. The Configurator's uid follows it. All groups use the same prefix.
 const PREFIX: &str = "configurator-claim-";

@@ -31,12 +31,12 @@ use super::health::{LeaseError, LeaseHealth, problem_of};
 use super::leases::{self, GROUP_LABEL, fence_name, wall_clock};
 use crate::clock::SharedClock;
 use crate::cluster::race::Race;
-use crate::events::{HostEvent, Publisher, Subject};
-use crate::informers::{Watch, WatchEvent};
-use crate::metrics::{HostProblem, Metrics};
 use crate::objects::describe_error;
 use crate::sinks::configstore::{ConfigStore, CurrentFence, Fence};
 use crate::tasks::Tasks;
+use crate::telemetry::events::{HostEvent, Publisher, Subject};
+use crate::telemetry::metrics::{HostProblem, Metrics};
+use crate::watching::informers::{Watch, WatchEvent};
 
 /// One host's part in the election.
 pub(crate) struct Election {

@@ -6,7 +6,7 @@ use configurator_core::ring::census::Census;
 use configurator_core::time::Timestamp;
 
 use super::Sharding;
-use crate::metrics::HostProblem;
+use crate::telemetry::metrics::HostProblem;
 
 /// A problem, with the message of the server.
 pub(super) type LeaseError = (HostProblem, String);

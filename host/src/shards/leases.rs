@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::clock::SharedClock;
 
-pub use crate::metrics::lapses::{UNWATCHED, UNWRITTEN};
+pub use crate::telemetry::metrics::lapses::{UNWATCHED, UNWRITTEN};
 
 /// The label on a group's Leases. Its value is the name of the group.
 pub const GROUP_LABEL: &str = "configurator.dev/ring";

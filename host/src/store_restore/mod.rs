@@ -14,8 +14,8 @@ use tokio::sync::OnceCell;
 
 use self::partition::{Outcome, Planner, Transfer};
 use self::state_key::KeyPlan;
-use crate::partitions::records::Records;
-use crate::seal::StateKey;
+use crate::records::partitions::records::Records;
+use crate::records::seal::StateKey;
 use crate::sinks::configstore::{ConfigStore, OWNER_KEY};
 use crate::sinks::secretstore::SecretStore;
 

@@ -10,8 +10,8 @@ use configurator_core::partition::{Partition, strip_partition};
 use tokio::sync::OnceCell;
 
 use super::{Decisions, OnConflict};
-use crate::partitions::records::{CLOSED, COPIED, MARK, Records, SOURCE, key_of};
-use crate::seal::StateKey;
+use crate::records::partitions::records::{CLOSED, COPIED, MARK, Records, SOURCE, key_of};
+use crate::records::seal::StateKey;
 use crate::sets::moved_mark;
 use crate::sinks::configstore::{Condition, is_host_key};
 use crate::sinks::secretstore::{Secret, is_host_secret};

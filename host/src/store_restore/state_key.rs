@@ -6,7 +6,7 @@
 use configurator_core::fault::{Fault, FaultKind};
 
 use super::Decisions;
-use crate::seal::StateKey;
+use crate::records::seal::StateKey;
 use crate::sinks::secretstore::{STATE_KEY, SecretStore};
 
 pub(super) struct KeyPlan {

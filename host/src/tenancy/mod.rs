@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use tokio::sync::Semaphore;
 
-use crate::informers::namespace_changes::NamespaceChanges;
+use crate::watching::informers::namespace_changes::NamespaceChanges;
 
 /// What a host knows about its tenants.
 pub(crate) struct Tenancy {

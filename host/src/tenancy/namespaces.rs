@@ -12,8 +12,8 @@ use kube::{Client, ResourceExt as _};
 use tokio::sync::watch;
 
 use super::Tenancy;
-use crate::informers::Watch;
-use crate::informers::updates::{self, Update};
+use crate::watching::informers::Watch;
+use crate::watching::informers::updates::{self, Update};
 
 /// The longest wait for the first listing.
 const LIST_TIMEOUT: Duration = Duration::from_secs(5);

@@ -21,11 +21,11 @@ use tokio::sync::Semaphore;
 
 use crate::clock::{SharedClock, sleep_until};
 use crate::cluster::impersonation::acting_as;
+use crate::declaration::permissions::{Permission, Permissions, WatchedResource};
 use crate::objects;
-use crate::permissions::{Permission, Permissions, WatchedResource};
-use crate::report::{MAX_LISTED, WorkerReport};
 use crate::resource::FailureStatus;
 use crate::tasks::in_background;
+use crate::telemetry::report::{MAX_LISTED, WorkerReport};
 
 /// The maximum number of concurrent access checks in one review.
 const CONCURRENCY: usize = 8;

@@ -21,12 +21,12 @@ use super::namespaces::{KnownNamespace, NamespaceSet};
 use super::quota_usage::QuotaUsage;
 use crate::declaration::policy::{Policy, PolicyLimits, Quotas, lower, selector};
 use crate::declaration::{self, DeclarationError};
-use crate::informers::updates::{self, Update};
-use crate::informers::{Watch, relisting_after_denial};
 use crate::modules::ModulePolicies;
 use crate::resource::policy::ConfiguratorPolicy;
 use crate::resource::{Configurator, Stored};
 use crate::sinks::{Scope, Sink, Sinks};
+use crate::watching::informers::updates::{self, Update};
+use crate::watching::informers::{Watch, relisting_after_denial};
 
 /// The longest wait for the policies when the host loads a Configurator.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(5);

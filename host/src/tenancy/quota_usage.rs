@@ -10,7 +10,7 @@ use kube::api::ObjectMeta;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 
-use crate::informers::namespace_changes::{NamespaceChanges, NamespaceReceiver};
+use crate::watching::informers::namespace_changes::{NamespaceChanges, NamespaceReceiver};
 
 /// The longest wait for the list of all Configurators.
 const LIST_TIMEOUT: Duration = Duration::from_secs(5);

@@ -9,8 +9,8 @@ use kube::Client;
 use kube::api::{Api, ApiResource, PartialObjectMeta};
 
 use super::Tenancy;
-use crate::informers::Watch;
-use crate::informers::updates::{self, Update};
+use crate::watching::informers::Watch;
+use crate::watching::informers::updates::{self, Update};
 
 /// Watches roles and their bindings.
 pub(crate) async fn run(tenancy: Arc<Tenancy>, client: Client, seed: u64) {

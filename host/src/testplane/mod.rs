@@ -6,6 +6,7 @@
 mod kind;
 #[cfg(feature = "test-support")]
 mod support;
+pub(crate) mod workloads;
 
 pub use self::kind::{API_VERSION, INTEGRATION_TEST, InstallError, LOAD_TEST, TestKind};
 #[cfg(feature = "test-support")]

@@ -17,10 +17,10 @@ use super::registration::Registration;
 use super::registry::Entries;
 use super::route::Route;
 use super::{WebhookOptions, configuration, stanza};
-use crate::events::{HostEvent, Publisher, Subject};
-use crate::informers::{Events, Watch};
 use crate::objects::{self, text};
 use crate::resource;
+use crate::telemetry::events::{HostEvent, Publisher, Subject};
+use crate::watching::informers::{Events, Watch};
 
 /// The number of writes in quick succession after which the host slows down. Each one closes all watches of the kind.
 const MAX_REWRITES: u32 = 10;

@@ -15,7 +15,7 @@ use super::handlers::{AdmissionRequest, Hook, WebhookHandlers};
 use super::matching::{NAME_LABEL, hold, labels, matches, namespace_selector};
 use super::registry::{Registry, not_running};
 use super::scale;
-use crate::call_mode::CallMode;
+use crate::effects::call_mode::CallMode;
 use crate::objects::{items, text};
 use crate::resource::webhooks::{AdmissionWebhookSpec, FailurePolicySpec, ReinvocationPolicySpec};
 

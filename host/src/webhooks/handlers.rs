@@ -23,13 +23,15 @@ use super::failures::{Attempt, Failures};
 use super::mutation;
 use super::reads::{Reads, Rounds};
 use super::verdict::{Response, Verdict, after_failed_read, shortened, texts, verdict_of};
-use crate::call_mode::CallMode;
 use crate::clock::SharedClock;
-use crate::metrics::{Metrics, Series};
-use crate::permissions::WatchedResource;
-use crate::redaction::{Redacted, Redactor, Source};
+use crate::declaration::permissions::WatchedResource;
+use crate::effects::call_mode::CallMode;
+use crate::records::seal;
 use crate::resource::webhooks::AdmissionWebhookSpec;
-use crate::{call_report, objects, resource, seal};
+use crate::telemetry::call_report;
+use crate::telemetry::metrics::{Metrics, Series};
+use crate::telemetry::redaction::{Redacted, Redactor, Source};
+use crate::{objects, resource};
 
 /// The argument in which a handler receives the request.
 const ARGUMENT: &str = "configurator.dev/webhook";

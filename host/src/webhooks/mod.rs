@@ -41,10 +41,10 @@ use self::registration::Registration;
 use self::registry::Registry;
 use self::route::Route;
 use crate::clock::SharedClock;
-use crate::events::Publisher;
 use crate::resource;
 use crate::shards::Shards;
 use crate::tasks::{TaskKind, Tasks};
+use crate::telemetry::events::Publisher;
 
 /// The time that reviews in progress get when the host stops.
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);

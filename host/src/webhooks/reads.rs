@@ -20,9 +20,9 @@ use tokio::sync::{OnceCell, Semaphore, SemaphorePermit};
 use super::handlers::{Hook, WebhookHandlers};
 use crate::cache::ReadCache;
 use crate::objects::describe_error;
-use crate::redaction::Source;
 use crate::sinks::response_budget::{ResponseBudget, RunResponses};
 use crate::sinks::{Scope, Sinks};
+use crate::telemetry::redaction::Source;
 use crate::tenancy::policies::Policies;
 
 /// The access of one generation's webhooks to the servers.

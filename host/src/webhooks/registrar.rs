@@ -25,10 +25,10 @@ use super::trust::Flaw;
 use super::{WebhookOptions, configuration};
 use crate::clock::SharedClock;
 use crate::cluster::race::Race;
-use crate::events::Publisher;
-use crate::informers::Watch;
 use crate::objects;
 use crate::shards::{Shards, changed};
+use crate::telemetry::events::Publisher;
+use crate::watching::informers::Watch;
 
 pub(super) const RESYNC_INTERVAL: Duration = Duration::from_secs(60);
 pub(super) const RETRY_DELAY: Duration = Duration::from_secs(5);

@@ -8,8 +8,8 @@ use tokio::sync::watch;
 
 use super::handlers::{Hook, WebhookHandlers};
 use super::route::Route;
-use crate::metrics::Series;
 use crate::resource;
+use crate::telemetry::metrics::Series;
 
 /// The number of removed webhooks that the registry remembers.
 const MAX_REMOVED: usize = 1024;

@@ -11,9 +11,9 @@ use serde_json::{Value, json};
 use super::handlers::{AdmissionRequest, Hook, REVIEW_BYTES, WebhookHandlers};
 use super::scale;
 use super::verdict::{Denial, Verdict};
-use crate::call_mode::CallMode;
-use crate::metrics::ReviewTimer;
+use crate::effects::call_mode::CallMode;
 use crate::objects::text;
+use crate::telemetry::metrics::ReviewTimer;
 
 /// A failed review. The API server applies the failure policy, and shows the text.
 pub(super) type Failure = (StatusCode, String);

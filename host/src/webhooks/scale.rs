@@ -12,7 +12,7 @@ use super::handlers::{AdmissionRequest, Hook, WebhookHandlers};
 use super::matching;
 use super::registrar::kind_of;
 use super::verdict::Verdict;
-use crate::call_mode::CallMode;
+use crate::effects::call_mode::CallMode;
 use crate::objects::{self, describe_error, text};
 
 /// The place of the replicas in a Scale, and in every built-in kind.

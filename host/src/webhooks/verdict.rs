@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::handlers::Hook;
-use crate::redaction::{Redact, Redactor};
+use crate::telemetry::redaction::{Redact, Redactor};
 
 /// The limit on the characters of a denial, a warning or a failure.
 const MAX_MESSAGE: usize = 4096;

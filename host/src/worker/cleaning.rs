@@ -9,9 +9,9 @@ use futures::{FutureExt as _, StreamExt as _};
 use tokio::sync::mpsc::{self, error::TrySendError};
 
 use super::{Worker, WorkerEvent, WorkerParts};
-use crate::mailbox::Mailbox;
 use crate::shards::{ConfiguratorClaim, Permit, ShardNotHeld};
 use crate::tasks::TaskKind;
+use crate::watching::mailbox::Mailbox;
 use crate::worker::cleanup::{self, Cleanup, Cleanups, Records};
 use crate::worker::leftovers::Leftover;
 

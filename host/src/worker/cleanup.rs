@@ -19,13 +19,13 @@ use tokio::task::JoinHandle;
 
 use super::leftovers::{Leftover, MAX_WATCHES};
 use crate::cluster::faults::fault_of;
-use crate::declarative::DeclarativeRequests;
-use crate::ledger::EndedRecord;
-use crate::mailbox::Mailbox;
+use crate::effects::declarative::DeclarativeRequests;
 use crate::objects;
+use crate::records::ledger::EndedRecord;
 use crate::run::driver::RunContext;
 use crate::shards::Permit;
 use crate::tasks::{TaskKind, Tasks};
+use crate::watching::mailbox::Mailbox;
 
 /// The maximum number of cleanups in progress, and also of queued cleanups. Beyond that, the worker waits.
 const MAX_CLEANUPS: usize = 64;

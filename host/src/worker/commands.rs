@@ -9,16 +9,16 @@ use kube::ResourceExt as _;
 use kube::api::ApiResource;
 
 use super::{CommandStream, EndedRun, Worker, WorkerEvent, WorkerParts};
-use crate::informers::Subject;
-use crate::informers::updates::Update;
 use crate::machine::commands::{
     self, CommandEvent, CommandRef, CommandTask, CommandTasks, PendingCommand,
 };
 use crate::machine::inbox::InboxEvent;
 use crate::machine::pending::{EnqueueOutcome, ExpiredCommand, PendingCommands};
-use crate::mailbox::take_output;
 use crate::resource::command::{Command, CommandTarget};
 use crate::resource::{key_of, spec_error};
+use crate::watching::informers::Subject;
+use crate::watching::informers::updates::Update;
+use crate::watching::mailbox::take_output;
 
 /// Lists and then watches the Commands, if the Configurator has a machine.
 pub(super) fn command_stream(parts: &WorkerParts) -> CommandStream {

@@ -26,17 +26,17 @@ use super::{
     CommandStream, EndedRun, ObjectStream, RelatedStream, ScopedEvent, Worker, WorkerParts,
     watch_options,
 };
-use crate::call_mode::CallMode;
 use crate::clock::sleep_until;
+use crate::effects::call_mode::CallMode;
 use crate::machine::awaited::AwaitedWatches;
 use crate::machine::commands::CommandEvent;
 use crate::machine::inbox::InboxEvent;
-use crate::mailbox::Mailbox;
 use crate::resource::command::Command;
 use crate::run::slots::SlotEvent;
 use crate::sets::{MemberEvent, MemberWatches, Sets};
 use crate::shards::{ConfiguratorClaim, changed};
 use crate::tasks::if_some;
+use crate::watching::mailbox::Mailbox;
 use crate::worker::leftovers::Leftover;
 
 /// The time for which runs and watches let the result of a read go first in a simulation. In virtual time, reads always end sooner, so the
@@ -427,7 +427,7 @@ mod tests {
     use kube::runtime::watcher::Event;
 
     use super::*;
-    use crate::informers::updates::Update;
+    use crate::watching::informers::updates::Update;
 
     #[tokio::test]
     async fn ending_runs_do_not_starve_watch_events() {

@@ -8,9 +8,9 @@ use configurator_core::request::{ObjectRef, SinkName};
 
 use super::listing::bounded;
 use super::{MAX_LISTED, Worker, WorkerEvent};
-use crate::events::{HostEvent, Subject};
 use crate::resource::FailureStatus;
 use crate::run::progress::failure_status;
+use crate::telemetry::events::{HostEvent, Subject};
 use crate::worker::leftovers::Leftover;
 
 #[derive(Default)]

@@ -15,9 +15,9 @@ use tokio_util::sync::CancellationToken;
 
 use super::WorkerReport;
 use crate::cache::ReadCache;
-use crate::mailbox::Mailbox;
 use crate::rollout::Rollout;
 use crate::tasks::liveness::unbounded;
+use crate::watching::mailbox::Mailbox;
 
 /// A change of the modules of a Configurator.
 pub(super) enum ModuleChange {

@@ -15,11 +15,11 @@ use futures::future::BoxFuture;
 use serde_json::json;
 
 use super::Worker;
-use crate::redaction::Redacted;
-use crate::report::RESTORED;
 use crate::resource::FailureStatus;
 use crate::run::progress::Progress;
-use crate::watched::LazyObject;
+use crate::telemetry::redaction::Redacted;
+use crate::telemetry::report::RESTORED;
+use crate::watching::watched::LazyObject;
 
 #[derive(Default)]
 pub(super) struct Holds {

@@ -12,11 +12,11 @@ use futures::StreamExt as _;
 use kube::ResourceExt as _;
 use tokio::sync::Semaphore;
 
-use crate::informers::updates::{self, Update};
-use crate::informers::{Watch, WatchError};
 use crate::objects;
 use crate::run::driver::RunContext;
-use crate::watched::ORPHAN;
+use crate::watching::informers::updates::{self, Update};
+use crate::watching::informers::{Watch, WatchError};
+use crate::watching::watched::ORPHAN;
 
 /// The maximum number of deselected owners that one worker watches at a time. More owners take turns.
 pub(crate) const MAX_WATCHES: usize = 100;

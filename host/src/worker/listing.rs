@@ -23,11 +23,11 @@ use super::Worker;
 use super::watch_states::WatchStates;
 use crate::clock::SharedClock;
 use crate::deletion::finalizer::finalizer_name;
-use crate::informers::{ObjectEvent, WatchError};
 use crate::machine::inbox::InboxEvent;
-use crate::mailbox::take_output;
 use crate::objects::describe_error;
-use crate::watched::LazyObject;
+use crate::watching::informers::{ObjectEvent, WatchError};
+use crate::watching::mailbox::take_output;
+use crate::watching::watched::LazyObject;
 
 /// The time to wait for one response. It matches the API server's default request timeout.
 const READ_TIMEOUT: Duration = Duration::from_secs(60);

@@ -11,11 +11,11 @@ use kube::runtime::watcher::Event;
 use super::related::RelatedChanges;
 use super::{ObjectStream, RelatedStream, Worker};
 use crate::deletion::finalizer::finalizer_name;
-use crate::informers::{Sharing, Subject, Watch};
 use crate::machine::inbox::InboxEvent;
 use crate::run::driver::PausedWork;
 use crate::shards::ConfiguratorClaim;
-use crate::watched::LazyObject;
+use crate::watching::informers::{Sharing, Subject, Watch};
+use crate::watching::watched::LazyObject;
 
 impl Worker {
     /// Restarts the watches of the objects and of the related kinds.
@@ -269,7 +269,7 @@ impl Worker {
         }
         if let Some(sets) = &context.sets
             && object.is_deleting()
-            && object.has_finalizer(crate::watched::ORPHAN)
+            && object.has_finalizer(crate::watching::watched::ORPHAN)
         {
             sets.set_orphaning(object.uid(), true);
         }

@@ -15,8 +15,8 @@ use kube::api::ApiResource;
 use kube::runtime::watcher::Event;
 
 use crate::clock::{SharedClock, sleep_until};
-use crate::informers::ObjectEvent;
-use crate::watched::LazyObject;
+use crate::watching::informers::ObjectEvent;
+use crate::watching::watched::LazyObject;
 
 /// The maximum number of events that one poll reads, so that a busy kind does not delay the worker.
 const EVENTS_PER_POLL: usize = 256;

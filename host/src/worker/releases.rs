@@ -4,7 +4,7 @@ use configurator_core::run::{Chain, Run};
 
 use super::Worker;
 use crate::deletion::finalizer::finalizer_name;
-use crate::watched::LazyObject;
+use crate::watching::watched::LazyObject;
 
 impl Worker {
     /// Follows the finalizer of an object that is being deleted or `has_left` the watch. Returns true if it may just have been removed.

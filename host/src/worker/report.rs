@@ -11,11 +11,11 @@ use configurator_core::time::Timestamp;
 use tokio::sync::watch;
 
 use super::{MAX_LISTED, Worker, WorkerReport};
-use crate::events::{HostEvent, Subject};
-use crate::observer::Notice;
-use crate::report::ReconcilerReport;
 use crate::resource::DelayStatus;
 use crate::run::progress::MAX_MESSAGE;
+use crate::telemetry::events::{HostEvent, Subject};
+use crate::telemetry::observer::Notice;
+use crate::telemetry::report::ReconcilerReport;
 
 /// The minimum interval between the worker's reports, because counting objects takes time.
 const REPORT_INTERVAL: Duration = Duration::from_millis(200);
@@ -190,7 +190,7 @@ fn delay_status(delayed: DelayedObject<'_>) -> DelayStatus {
         uid: uid.to_owned(),
         request: failure.request_name.clone(),
         kind: failure.fault.kind.name().to_owned(),
-        cause: Some(crate::cause::of_failure(failure)),
+        cause: Some(crate::telemetry::cause::of_failure(failure)),
         message: failure.fault.message.chars().take(MAX_MESSAGE).collect(),
         refusals,
         time: at.to_string(),

@@ -15,7 +15,7 @@ use crate::declaration::schedule::CronCalendar;
 use crate::run::driver::{RunContext, RunReport};
 use crate::shards::{ConfiguratorClaim, Permit};
 use crate::tasks::TaskKind;
-use crate::watched::LazyObject;
+use crate::watching::watched::LazyObject;
 use tokio_util::sync::CancellationToken;
 
 /// The time between two attempts to record a tick.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use configurator_core::time::Timestamp;
 
-use crate::informers::WatchError;
+use crate::watching::informers::WatchError;
 
 /// The time without a new error after which a watch counts as healthy. A watch resumes without an event, so only time shows that it has
 /// recovered. A watch that keeps failing reports its next error well within this time.

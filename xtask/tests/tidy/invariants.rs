@@ -102,7 +102,7 @@ fn only_race_reads_a_conflict() {
             host/sinks/src/blobs/requests.rs
             host/src/cache/mod.rs
             host/src/cache/writes.rs
-            host/src/dry_run/kubernetes.rs
+            host/src/effects/dry_run/kubernetes.rs
             host/src/testplane/support/faulty_sink.rs"#]],
     );
 }
@@ -143,9 +143,9 @@ fn only_the_listed_files_read_without_the_shared_limits_and_decoder() {
             host/guest/src/compiler.rs
             host/modules/src/directory.rs
             host/modules/src/source_code.rs
-            host/src/manifest_files.rs
-            host/src/redaction/encodings.rs
+            host/src/declaration/manifest_files.rs
             host/src/sets/undo.rs
+            host/src/telemetry/redaction/encodings.rs
             host/yaml/src/stream.rs"#]],
     );
 }
@@ -219,14 +219,13 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/simulator/src/explore/injection.rs
             host/sinks/src/kubernetes/discovery.rs
             host/sinks/src/kubernetes/verbs.rs
-            host/src/cause.rs
             host/src/configurator/reconciler/release.rs
             host/src/configurator/status/obstacles.rs
-            host/src/executor/graph.rs
-            host/src/idempotency.rs
-            host/src/partitions/records.rs
+            host/src/effects/executor/graph.rs
+            host/src/effects/idempotency.rs
             host/src/preview/runner.rs
             host/src/recording/scenario.rs
+            host/src/records/partitions/records.rs
             host/src/reseal.rs
             host/src/restore/unclaimed.rs
             host/src/run/object_status.rs
@@ -241,6 +240,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/src/sets/stores/poll.rs
             host/src/sets/turn.rs
             host/src/store_restore/state_key.rs
+            host/src/telemetry/cause.rs
             host/src/tenancy/permissions.rs
             host/src/testplane/support/faulty_sink.rs
             host/src/worker/failures.rs
@@ -262,7 +262,7 @@ fn only_the_informer_layer_opens_watches() {
         r"watcher\(|watcher as |watcher::(Config|\{)|reflector|watch_object\b|await_condition|WatchParams|[?&]watch=",
         expect![[r#"
             host/cluster/src/streamed_lists.rs
-            host/src/informers/watch.rs"#]],
+            host/src/watching/informers/watch.rs"#]],
     );
 }
 
@@ -314,6 +314,33 @@ fn only_the_host_and_the_preview_import_the_reconcilers() {
     };
     assert_eq!(importers("configurator"), "controller host preview");
     assert_eq!(importers("controller"), "");
+}
+
+#[test]
+fn the_host_imports_its_modules_from_their_folders() {
+    // An import through a re-export of `lib.rs` would hide a cycle between folders.
+    let crates = "clock cluster modules network objects resource sinks tasks";
+    for (path, text) in sources("host/src") {
+        for module in imported_modules(&text) {
+            let place = workspace().join("host/src").join(&module);
+            let is_direct = place.exists() || place.with_extension("rs").exists();
+            let is_crate = crates.split(' ').any(|name| name == module);
+            assert!(is_direct || is_crate, "{path} imports crate::{module}");
+        }
+    }
+}
+
+#[test]
+fn log_targets_omit_the_private_folders() {
+    // A filter such as `configurator_host::executor=debug` names the public path, but the default target has the folder.
+    let logs = Regex::new(r"\b(trace|debug|info|warn|error|\w+_span)!\(\s*(.*)").unwrap();
+    for folder in ["effects", "records", "telemetry", "watching"] {
+        for (path, text) in sources(&format!("host/src/{folder}")) {
+            for line in logs.captures_iter(&joined_code(&text)) {
+                assert!(line[2].starts_with("target: "), "{path}: {}", &line[0]);
+            }
+        }
+    }
 }
 
 #[test]

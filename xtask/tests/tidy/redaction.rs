@@ -26,12 +26,12 @@ fn only_the_listed_files_publish_without_a_redactor() {
             host/src/configurator/reconciler/notices.rs
             host/src/configurator/reconciler/terminating.rs
             host/src/deletion/partitions.rs
-            host/src/key_monitor.rs
+            host/src/host/key_monitor.rs
+            host/src/host/store_watches.rs
             host/src/run/marking.rs
             host/src/run/progress.rs
             host/src/run/turn/actions.rs
             host/src/shards/election.rs
-            host/src/store_watches.rs
             host/src/webhooks/conversions.rs
             host/src/worker/failures.rs
             host/src/worker/report.rs"#]],

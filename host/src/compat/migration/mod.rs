@@ -28,7 +28,7 @@ use self::metadata::MarkedObject;
 use self::resources::OldResource;
 use self::states::States;
 use crate::objects::text;
-use crate::seal::{HostKey, StateKey};
+use crate::records::seal::{HostKey, StateKey};
 use crate::sinks::configstore::ConfigStore;
 use crate::sinks::secretstore::{STATE_KEY, SecretStore};
 

@@ -25,7 +25,7 @@ use super::api::concurrently;
 use super::resources::OldResource;
 use super::{Findings, Records, below};
 use crate::objects::text;
-use crate::seal::StateKey;
+use crate::records::seal::StateKey;
 
 /// The converted states of all Configurators.
 #[derive(Default)]

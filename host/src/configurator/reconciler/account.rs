@@ -5,9 +5,9 @@ use configurator_core::service_account::ServiceAccount;
 
 use crate::cluster::impersonation::{self, ImpersonationError, acting_as};
 use crate::configurator::status::Refusal;
+use crate::declaration::permissions::{Permission, Permissions, WatchedResource};
 use crate::host_context::HostContext;
 use crate::objects;
-use crate::permissions::{Permission, Permissions, WatchedResource};
 use crate::resource::ConfiguratorSpec;
 use crate::tenancy::permissions::is_allowed;
 

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use super::Reconciler;
 use super::events::ReconcilerEvent;
 use crate::host_context::HostContext;
-use crate::informers::namespace_changes::NamespaceReceiver;
 use crate::resource;
 use crate::tenancy::policies::{NamespacePolicy, PolicyChanges};
+use crate::watching::informers::namespace_changes::NamespaceReceiver;
 
 pub(super) struct Admission {
     /// The namespace policy at the last load.

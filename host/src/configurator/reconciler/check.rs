@@ -19,10 +19,10 @@ use crate::declaration::{self, FlowSet};
 use crate::host_context::HostContext;
 use crate::objects;
 use crate::parameters::SourcedParameters;
-use crate::partitions::{self, Access};
+use crate::records::partitions::{self, Access};
 use crate::resource;
+use crate::rollout::source_code::SourceTexts;
 use crate::sinks::partitions::namespace_uid;
-use crate::source_code::SourceTexts;
 use crate::tenancy::policies::NamespacePolicy;
 
 /// The reason of a refusal that `configurator restore` ends.

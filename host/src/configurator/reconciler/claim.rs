@@ -8,11 +8,11 @@ use futures::future::BoxFuture;
 use kube::ResourceExt as _;
 
 use super::Reconciler;
-use crate::mailbox::take_output;
-use crate::metrics::{Duty, HostProblem};
-use crate::observer::Notice;
 use crate::shards::{ClaimFault, ConfiguratorClaim};
 use crate::tasks::in_background;
+use crate::telemetry::metrics::{Duty, HostProblem};
+use crate::telemetry::observer::Notice;
+use crate::watching::mailbox::take_output;
 
 #[derive(Default)]
 pub(super) struct Claim {

@@ -11,14 +11,14 @@ use super::load::{LoadedConfigurator, discover};
 use super::{Reconciler, source};
 use crate::configurator::overrides::{Facts, Overrides};
 use crate::configurator::status::Refusal;
+use crate::declaration::permissions::WatchedResource;
 use crate::declaration::{self, FlowSet};
 use crate::host_context::HostContext;
-use crate::mailbox::take_output;
 use crate::modules::SourceError;
-use crate::permissions::WatchedResource;
 use crate::resource::Configurator;
 use crate::tasks::in_background;
 use crate::tenancy::permissions::{PermissionVerdict, review_refused};
+use crate::watching::mailbox::take_output;
 use crate::webhooks::{Webhooks, scale};
 
 /// The interval at which the host checks whether a kind has gained or lost the subresource `scale`.

@@ -12,11 +12,11 @@ use super::{Reconciler, StopReason};
 use crate::clock::sleep_until;
 use crate::configurator::status::Refusal;
 use crate::configurator::status_reporter::StatusEvent;
-use crate::informers::RBAC_DELAY;
 use crate::modules::SourceError;
 use crate::shards::{ClaimFault, changed};
 use crate::tasks::if_some;
 use crate::tenancy::permissions::ReviewOutcome;
+use crate::watching::informers::RBAC_DELAY;
 use crate::worker::{WorkerHandle, WorkerReport};
 
 /// The delay between an RBAC change and the next check of a refused Configurator. RBAC changes often arrive in bursts.

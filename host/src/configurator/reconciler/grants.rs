@@ -16,10 +16,10 @@ use super::Reconciler;
 use super::events::ReconcilerEvent;
 use super::load::LoadedConfigurator;
 use crate::configurator::status::Refusal;
-use crate::mailbox::take_output;
 use crate::resource;
 use crate::tasks::in_background;
 use crate::tenancy::policies::NamespacePolicy;
+use crate::watching::mailbox::take_output;
 
 /// The interval between checks. Only roles and policies announce their changes, and a cluster may have other authorizers.
 const INTERVAL: Duration = Duration::from_mins(5);

@@ -12,11 +12,11 @@ use super::events::ReconcilerEvent;
 use super::{RETRY_ANNOTATION, Reconciler};
 use crate::declaration::{self, FlowSet};
 use crate::host_context::HostContext;
-use crate::mailbox::take_output;
 use crate::parameters::ParameterSources;
 use crate::resource;
 use crate::rollout::canary::ROLLBACK_ANNOTATION;
 use crate::tasks::if_some;
+use crate::watching::mailbox::take_output;
 use crate::webhooks::registration::Registration;
 
 pub(super) struct Inputs {

@@ -16,15 +16,15 @@ use configurator_guest::owner::owner_of;
 
 use super::handlers::check_handlers;
 use super::webhooks::check_webhook_handlers;
-use crate::call_mode::CallMode;
 use crate::configurator::status::Refusal;
+use crate::effects::call_mode::CallMode;
 use crate::host_context::HostContext;
 use crate::modules::{FetchedModule, PolicyError, PolicyOwner, SourceError};
 use crate::recording::Recorder;
 use crate::resource::{self, ConfiguratorSpec, DeclaredModule, SourceSpec};
 use crate::rollout::pinned_modules::PinnedModules;
-use crate::source_code::SourceTexts;
-use crate::source_code::history::SourceHistory;
+use crate::rollout::source_code::SourceTexts;
+use crate::rollout::source_code::history::SourceHistory;
 use crate::tenancy::policies::NamespacePolicy;
 
 /// Loads modules on behalf of one Configurator.

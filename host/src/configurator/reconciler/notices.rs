@@ -3,8 +3,8 @@
 use kube::ResourceExt as _;
 
 use super::Reconciler;
-use crate::events::{HostEvent, Subject};
-use crate::observer::Notice;
+use crate::telemetry::events::{HostEvent, Subject};
+use crate::telemetry::observer::Notice;
 
 impl Reconciler {
     /// Sends a notice to the observer. The steps of a rollout also get a log line and an Event.

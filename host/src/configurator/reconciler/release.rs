@@ -20,10 +20,10 @@ use crate::declaration;
 use crate::deletion::finalizer::Finalizer;
 use crate::deletion::holders::{self, Holder, KINDS_ANNOTATION, OWN_FINALIZER, kind_name};
 use crate::objects;
-use crate::report::ReconcilerReport;
 use crate::resource;
 use crate::resource::SetsDeletionSpec;
 use crate::resource::object_set::ObjectSet;
+use crate::telemetry::report::ReconcilerReport;
 
 /// The delay before the host retries a failed removal of finalizers.
 const RELEASE_RETRY_DELAY: Duration = Duration::from_secs(5);

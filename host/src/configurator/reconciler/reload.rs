@@ -14,12 +14,12 @@ use super::quotas::QUOTA_EXCEEDED;
 use super::source_code::keep_text;
 use super::{Reconciler, source};
 use crate::configurator::status::Refusal;
-use crate::mailbox::take_output;
 use crate::modules::SourceError;
-use crate::observer::Notice;
-use crate::report::ReconcilerReport;
 use crate::resource::{self, ModeStatus};
 use crate::tasks::in_background;
+use crate::telemetry::observer::Notice;
+use crate::telemetry::report::ReconcilerReport;
+use crate::watching::mailbox::take_output;
 
 /// The longest delay before the next check for a missing module or kind.
 const MAX_RECHECK_DELAY: Duration = Duration::from_secs(15);

@@ -8,27 +8,27 @@ use configurator_core::time::Timestamp;
 use super::Reconciler;
 use super::load::{LoadedConfigurator, recorder};
 use super::release::has_own_finalizer;
+use crate::cache::own_writes::OwnWrites;
 use crate::cache::{CacheParts, ReadCache};
 use crate::cluster::identification::identified;
 use crate::cluster::impersonation::acting_as;
 use crate::deletion::finalizer::Finalizer;
-use crate::idempotency::Effects;
-use crate::identity::Origins;
-use crate::ledger::Ledger;
+use crate::effects::idempotency::Effects;
+use crate::effects::suspect_requests::SuspectRequests;
 use crate::machine::state_store::StateStore;
-use crate::metrics::SetMetrics;
-use crate::observer::Notice;
-use crate::own_writes::OwnWrites;
-use crate::report::ReconcilerReport;
+use crate::records::identity::Origins;
+use crate::records::ledger::Ledger;
 use crate::resource;
 use crate::restore::Detector;
 use crate::rollout::Rollout;
 use crate::rollout::pinned_modules::PinnedModules;
 use crate::run::driver::RunContext;
+use crate::run::tick_records::TickRecords;
 use crate::run::turn::MachineContext;
 use crate::sets::{InventoryStore, ServedKinds, Sets};
-use crate::suspect_requests::SuspectRequests;
-use crate::tick_records::TickRecords;
+use crate::telemetry::metrics::SetMetrics;
+use crate::telemetry::observer::Notice;
+use crate::telemetry::report::ReconcilerReport;
 use crate::worker::{self, WorkerParts, WorkerReport, needs_ledger};
 
 impl Reconciler {
@@ -160,7 +160,7 @@ impl Reconciler {
             call_mode: host.handlers.call_mode.clone(),
             background: host.handlers.background.clone(),
             random_keys: host.handlers.random_keys.clone(),
-            fresh_keys: crate::random_keys::FreshKeys::default(),
+            fresh_keys: crate::records::random_keys::FreshKeys::default(),
             rollout: Arc::new(Rollout::new(module, rolled_back)),
             executor: host.requests.executor.with_cache(cache.clone()),
             cache,

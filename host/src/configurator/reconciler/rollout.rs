@@ -11,10 +11,10 @@ use super::Reconciler;
 use super::handlers::check_handlers;
 use super::load::{LoadedConfigurator, predecessor_missing};
 use crate::configurator::status::Refusal;
-use crate::observer::Notice;
 use crate::resource::{self, RolledBackStatus};
 use crate::rollout::canary::{self, Canary, CanaryEnd};
 use crate::rollout::hold;
+use crate::telemetry::observer::Notice;
 
 /// The time between two decisions about a canary.
 const DECISION_INTERVAL: Duration = Duration::from_secs(1);

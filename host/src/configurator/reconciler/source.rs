@@ -7,10 +7,10 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 
 use super::Reconciler;
-use crate::mailbox::take_output;
 use crate::modules::{ModulePolicies, ModuleSource, SourceError};
 use crate::resource::{ConfiguratorSpec, DeclaredModule};
 use crate::tasks::in_background;
+use crate::watching::mailbox::take_output;
 
 /// Returns the modules that come from the host's [`ModuleSource`].
 pub(super) fn fetched_modules(spec: &ConfiguratorSpec) -> Vec<DeclaredModule<'_>> {

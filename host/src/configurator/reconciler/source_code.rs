@@ -7,7 +7,7 @@ use super::load::LoadedConfigurator;
 use crate::configurator::status::{PINNED, Refusal};
 use crate::host_context::HostContext;
 use crate::resource::{Configurator, kind_of};
-use crate::source_code::history::SourceHistory;
+use crate::rollout::source_code::history::SourceHistory;
 
 /// Stores a loaded text before it runs. `in_use` has the digests of the stable module and the previous one.
 pub(super) async fn keep_text(

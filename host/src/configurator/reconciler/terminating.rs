@@ -18,11 +18,11 @@ use super::Reconciler;
 use super::events::ReconcilerEvent;
 use super::release::has_own_finalizer;
 use crate::deletion::holders::Holder;
-use crate::events::{HostEvent, Subject};
 use crate::host_context::HostContext;
-use crate::mailbox::take_output;
 use crate::resource::Configurator;
 use crate::tasks::in_background;
+use crate::telemetry::events::{HostEvent, Subject};
+use crate::watching::mailbox::take_output;
 
 /// The interval of the first checks of a namespace. It doubles after every fourth check.
 const FIRST_INTERVAL: Duration = Duration::from_secs(4);

@@ -7,9 +7,9 @@ use kube::api::{Patch, PatchParams};
 use kube::core::{Request, Status};
 use serde_json::{Value, json};
 
+use crate::configurator::status_fields::write_declared;
 use crate::objects::{self, WrittenObject};
 use crate::resource::{self, ConfiguratorStatus, HostStatus};
-use crate::status_fields::write_declared;
 
 /// Writes the status by server-side apply.
 ///

@@ -13,7 +13,7 @@ use super::memento::{FORMAT_VERSION, check_successor, sealed_fields, split_memen
 use super::{SaveOutcome, StateHandle, StateStore};
 use crate::machine::state_records::Entry;
 use crate::objects;
-use crate::seal::{Evidence, StateKey};
+use crate::records::seal::{Evidence, StateKey};
 
 /// A complete state that the host refuses.
 pub(crate) struct RefusedState {

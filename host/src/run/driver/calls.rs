@@ -15,10 +15,10 @@ use tracing::Instrument as _;
 
 use super::Driver;
 use super::held_log::HeldLog;
-use crate::call_mode::CallMode;
-use crate::call_report::{log_sink, log_trap};
-use crate::random_keys::{self, RunKey};
-use crate::redaction::Source;
+use crate::effects::call_mode::CallMode;
+use crate::records::random_keys::{self, RunKey};
+use crate::telemetry::call_report::{log_sink, log_trap};
+use crate::telemetry::redaction::Source;
 
 impl Driver {
     pub(super) async fn call(&mut self, call: Call) -> Step {

@@ -8,24 +8,24 @@ use kube::Client;
 use kube::api::ApiResource;
 
 use crate::cache::ReadCache;
-use crate::call_mode::CallMode;
 use crate::clock::SharedClock;
 use crate::deletion::finalizer::Finalizer;
-use crate::events::Publisher;
-use crate::executor::Executor;
-use crate::idempotency::Effects;
-use crate::ledger::Ledger;
-use crate::metrics::{HandlerMetrics, Metrics, Series};
-use crate::observer::SharedObserver;
-use crate::random_keys::{FreshKeys, RandomKeys};
+use crate::effects::call_mode::CallMode;
+use crate::effects::executor::Executor;
+use crate::effects::idempotency::Effects;
+use crate::effects::suspect_requests::SuspectRequests;
 use crate::recording::Recorder;
-use crate::redaction::Redactor;
+use crate::records::ledger::Ledger;
+use crate::records::random_keys::{FreshKeys, RandomKeys};
 use crate::rollout::Rollout;
 use crate::run::turn::MachineContext;
 use crate::sets::{SetRun, Sets};
 use crate::shards::Permit;
 use crate::sinks::response_budget::{ResponseBudget, RunResponses};
-use crate::suspect_requests::SuspectRequests;
+use crate::telemetry::events::Publisher;
+use crate::telemetry::metrics::{HandlerMetrics, Metrics, Series};
+use crate::telemetry::observer::SharedObserver;
+use crate::telemetry::redaction::Redactor;
 
 /// The state that all runs of one Configurator share.
 pub struct RunContext {
@@ -62,11 +62,11 @@ pub struct RunContext {
     /// Makes each HTTP request take effect once.
     pub(crate) effects: Effects,
     /// The uids that restored objects had at first.
-    pub(crate) origins: Arc<crate::identity::Origins>,
+    pub(crate) origins: Arc<crate::records::identity::Origins>,
     /// Marks objects, and detects restored ones. Present if the objects have state.
     pub(crate) restores: Option<Arc<crate::restore::Detector>>,
     /// The signs of a restore that any worker of the host has seen.
-    pub(crate) arrivals: Arc<crate::identity::Arrivals>,
+    pub(crate) arrivals: Arc<crate::records::identity::Arrivals>,
     /// The time until which the states of an earlier Configurator with this name wait for their objects to be restored.
     pub(crate) awaits_restore_until: configurator_core::time::Timestamp,
     /// Delays the deletion of handled objects. Present with `deletion.by: Finalizer`.
@@ -78,9 +78,9 @@ pub struct RunContext {
     /// The objects whose last attempt failed.
     pub(crate) retrying: crate::run::progress::Retrying,
     /// The record of the Configurator's writes.
-    pub(crate) writes: Arc<crate::own_writes::OwnWrites>,
+    pub(crate) writes: Arc<crate::cache::own_writes::OwnWrites>,
     /// The ticks that the objects have had. Present with `watch.schedule`.
-    pub(crate) ticks: Option<crate::tick_records::TickRecords>,
+    pub(crate) ticks: Option<crate::run::tick_records::TickRecords>,
     /// Publishes Events.
     pub publisher: Publisher,
     /// Records runs, if recording is enabled.

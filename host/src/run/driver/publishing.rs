@@ -12,11 +12,11 @@ use configurator_core::run::{DepartedMember, RunEnd};
 use serde_json::{Value, json};
 
 use super::Driver;
-use crate::events::{CONFIGURE, HostEvent, Subject};
-use crate::redaction::Redacted;
 use crate::run::object_status::merge;
 use crate::run::progress::Progress;
 use crate::sets::Unattended;
+use crate::telemetry::events::{CONFIGURE, HostEvent, Subject};
+use crate::telemetry::redaction::Redacted;
 
 impl Driver {
     /// Publishes the handlers' statuses, and then their Events. If a status write fails, an otherwise successful run restarts.
@@ -191,7 +191,7 @@ impl Driver {
                 false => Progress::Retrying(
                     Box::new(failure.clone()),
                     attempts,
-                    crate::cause::of_failure(failure),
+                    crate::telemetry::cause::of_failure(failure),
                 ),
             };
             let progress = self.redactor.pass(progress);

@@ -6,8 +6,8 @@ use configurator_core::machine::phase::Machine;
 use configurator_guest::owner::owner_of;
 
 use super::Driver;
-use crate::events::{HostEvent, Subject};
-use crate::redaction::{Reach, Redact, Redactor, Source};
+use crate::telemetry::events::{HostEvent, Subject};
+use crate::telemetry::redaction::{Reach, Redact, Redactor, Source};
 
 impl Driver {
     /// Does work on `size` bytes with the redactor, in the background if it is large.

@@ -4,9 +4,9 @@ use configurator_core::time::Timestamp;
 use serde_json::{Value, json};
 
 use crate::objects::{items, text};
-use crate::report::verdicts::conditions::{READY, RECONCILING, STALLED};
-use crate::report::verdicts::to_kubernetes_time;
 use crate::run::progress::{MAX_MESSAGE, Progress};
+use crate::telemetry::report::verdicts::conditions::{READY, RECONCILING, STALLED};
+use crate::telemetry::report::verdicts::to_kubernetes_time;
 
 /// The condition with which a handler keeps its object from being ready. It has a type of its own, because handlers may copy the host's
 /// `Ready` from the object, and because it must outlast the attempts that overwrite `Ready`.
@@ -66,7 +66,9 @@ pub(super) fn update(
                 Progress::Retrying(failure, ..) => {
                     (RECONCILING, "Retrying", failure.fault.to_string())
                 }
-                Progress::Restored(message) => (STALLED, crate::report::RESTORED, message.clone()),
+                Progress::Restored(message) => {
+                    (STALLED, crate::telemetry::report::RESTORED, message.clone())
+                }
                 Progress::Failed(message) => (STALLED, "Failed", message.clone()),
             };
             let message = String::from_iter(message.chars().take(MAX_MESSAGE));

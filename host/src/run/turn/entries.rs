@@ -304,7 +304,7 @@ impl MachineRun {
                 self.memory.secrets.push(secret.clone());
             }
         }
-        crate::redaction::limit_notes(&mut self.memory.secrets);
+        crate::telemetry::redaction::limit_notes(&mut self.memory.secrets);
         let pause = match end {
             RunEnd::Paused(pause) => Some(pause),
             RunEnd::Finished(_) => None,

@@ -5,10 +5,10 @@ use configurator_core::run::{RunEnd, RunStart};
 
 use super::MachineMemory;
 use super::failures::end_by_failure;
-use crate::redaction::Redacted;
 use crate::run::driver::RunContext;
 use crate::run::progress::Progress;
 use crate::shards::Permit;
+use crate::telemetry::redaction::Redacted;
 
 /// Returns the end of the turn, which becomes a failure if the host cannot write the conditions.
 pub(super) async fn report(

@@ -44,15 +44,15 @@ pub(crate) use self::reseal::RefusedInventory;
 pub(crate) use self::restore::{RestoredInventory, origin_of};
 use super::pre_terminate::PreTerminate;
 use crate::cluster::faults::fault_of;
-use crate::identity::Origins;
 use crate::objects::WrittenObject;
-use crate::redaction::Redacted;
+use crate::records::identity::Origins;
+use crate::records::seal::HostKey;
 use crate::resource::object_set::{
     MemberSpec, ObjectSet, ObjectSetSpec, ObjectSetStatus, SetConfigurator, SetOwner,
 };
 use crate::resource::segment_of;
-use crate::seal::HostKey;
 use crate::sinks::configstore::{ConfigStore, Fence};
+use crate::telemetry::redaction::Redacted;
 
 /// The maximum number of members in an inventory. This fits two sets of the maximum size, because the host prunes old members only after it
 /// creates the new ones.

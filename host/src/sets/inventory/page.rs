@@ -18,8 +18,8 @@ use super::InventoryStore;
 use crate::cluster::faults::fault_of;
 use crate::cluster::race::Race;
 use crate::objects::{WrittenObject, hash};
+use crate::records::seal::StateKey;
 use crate::resource::object_set::{ObjectSet, ObjectSetSpec};
-use crate::seal::StateKey;
 use crate::sinks::configstore::{Condition, Fence};
 
 /// The stored form of a page, without its members.

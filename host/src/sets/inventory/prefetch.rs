@@ -14,9 +14,9 @@ use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
 use super::InventoryStore;
-use crate::informers::{self, Budget, CachedObject, Store, Watch};
 use crate::resource::object_set::{ObjectSet, SetOwner};
-use crate::watched::LazyObject;
+use crate::watching::informers::{self, Budget, CachedObject, Store, Watch};
+use crate::watching::watched::LazyObject;
 
 /// The number of inventories in use at which a list that has not completed is given up.
 const MAX_USED: usize = 65_536;

@@ -12,8 +12,8 @@ use super::completions::{self, Completions};
 use super::page::Page;
 use super::pages::PAGE_SIZE;
 use super::{InventoryStore, MAX_MEMBERS};
+use crate::records::seal::{Evidence, StateKey};
 use crate::resource::object_set::{ObjectSet, ObjectSetSpec, OnDeleteSpec, StoreSpec};
-use crate::seal::{Evidence, StateKey};
 use crate::sets::pre_terminate::{self, PreTerminate};
 
 /// The refused pages of an inventory, with the content to seal.

@@ -16,12 +16,12 @@ use super::page::Page;
 use super::receipts::Receipts;
 use super::{InventoryStore, name_for};
 use crate::cluster::faults::fault_of;
-use crate::identity::OriginRecord;
-use crate::informers::{self, Watch};
+use crate::records::identity::OriginRecord;
 use crate::resource::key_of;
 use crate::resource::object_set::{MemberSpec, ObjectSet, ObjectSetSpec, SetOwner, StoreSpec};
 use crate::sets::jobs::is_job;
-use crate::watched::LazyObject;
+use crate::watching::informers::{self, Watch};
+use crate::watching::watched::LazyObject;
 
 /// The annotation with the origin of a restored owner, in case the host's records are lost. The name of the page proves it.
 pub(super) const ORIGIN: &str = "configurator.dev/origin";

@@ -23,7 +23,7 @@ use serde_json::{Map, Value, json};
 pub(crate) use self::moved::moved_mark;
 pub(crate) use self::poll::poll;
 pub(super) use self::requests::StoreRequests;
-use crate::seal::HostKey;
+use crate::records::seal::HostKey;
 use crate::sinks::WatchedVersion;
 use crate::sinks::configstore::{Condition, ConfigStore, ConfigTransaction, Fence};
 use crate::sinks::partitions::Partitions;

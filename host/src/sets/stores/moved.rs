@@ -6,7 +6,7 @@ use configurator_core::partition::Partition;
 use serde_json::json;
 
 use super::{config_value, digested_text, text_of};
-use crate::seal::StateKey;
+use crate::records::seal::StateKey;
 use crate::sinks::configstore::ConfigStore;
 use crate::sinks::secretstore::SecretStore;
 

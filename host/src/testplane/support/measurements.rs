@@ -19,8 +19,8 @@ use super::ready_watch::ReadyWatches;
 use super::request::{body_of, configurator_of, extension_request, to_response};
 use super::{check_namespace, refusal};
 use crate::clock::SharedClock;
-use crate::metrics::Metrics;
 use crate::sinks::{Scope, Sink};
+use crate::telemetry::metrics::Metrics;
 
 /// The `measurements` extension. Clones share their state.
 #[derive(Clone)]

@@ -18,11 +18,11 @@ use tokio::time::Instant;
 use super::refusal;
 use crate::clock::SharedClock;
 use crate::cluster::impersonation::acting_as;
-use crate::informers::Watch;
-use crate::informers::updates::{self, Update, Updates};
+use crate::effects::readiness::ReadyWhen;
 use crate::objects;
-use crate::readiness::ReadyWhen;
 use crate::sinks::Scope;
+use crate::watching::informers::Watch;
+use crate::watching::informers::updates::{self, Update, Updates};
 
 /// The label that marks the objects of a load. The annotation `REVISION` numbers their writes.
 const LABEL: &str = "testplane.io/load";

@@ -2,8 +2,8 @@
 
 use crate::configurator::reconciler::account::check_permissions_of;
 use crate::configurator::status::Refusal;
+use crate::declaration::permissions::Permission;
 use crate::host_context::HostContext;
-use crate::permissions::Permission;
 use crate::tenancy::policies::NamespacePolicy;
 use crate::{objects, resource};
 

@@ -1,0 +1,188 @@
+//! Obtains access tokens and temporary keys. No message quotes the body of a token server's response, which may echo a secret.
+
+mod account_token;
+mod oauth;
+mod sts;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_core::authorization::AuthorizedOperation;
+use configurator_core::capability::host_of;
+use configurator_core::endpoint::login::{AwsKeys, SigV4};
+use configurator_core::endpoint::{Endpoint, Login};
+use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::result::HttpResponse;
+use http::HeaderValue;
+use http::header::AUTHORIZATION;
+use kube::Client;
+use oauth2::url::form_urlencoded::byte_serialize;
+
+pub(super) use self::account_token::check_permission;
+use super::echo::Spellings;
+use super::retry_after;
+use super::sigv4::Keys;
+use crate::sinks::credentials::Credentials;
+use crate::sinks::{Scope, Sink};
+use crate::tasks::clock::{Clock as _, SystemClock};
+use crate::telemetry::redaction::MIN_LENGTH;
+
+/// The maximum size of a token or key that a server issues, in bytes.
+const MAX_TOKEN: usize = 16 << 10;
+
+/// The values from Secrets that a login uses. A change of any of them ends the session.
+#[derive(Clone, Default, Hash)]
+pub(super) struct LoginSecrets {
+    /// The ID and the secret of an OAuth 2 client.
+    pub(super) client: (String, String),
+    /// The authorities of the token server.
+    pub(super) ca: Option<String>,
+    /// The endpoint's client certificate, to which a server may bind its tokens.
+    pub(super) identity: Option<(String, String)>,
+}
+
+impl LoginSecrets {
+    pub(super) fn spellings(&self) -> Spellings {
+        let (_, secret) = &self.client;
+        // The header has the secret in base64 after it is escaped.
+        let mut texts = vec![secret.clone(), byte_serialize(secret.as_bytes()).collect()];
+        texts.retain(|text| text.len() >= MIN_LENGTH);
+        Spellings::of(&texts)
+    }
+}
+
+/// A credential that a server has issued, or fixed keys of AWS.
+pub(super) enum Token {
+    Bearer(String),
+    Aws(Keys),
+}
+
+/// A token, and its lifetime if the server has stated one.
+pub(super) type Issued = (Token, Option<Duration>);
+
+impl Token {
+    pub(super) fn spellings(&self) -> Spellings {
+        match self {
+            Self::Bearer(token) if token.len() < MIN_LENGTH => {
+                Spellings::of(&[format!("Bearer {token}")])
+            }
+            Self::Bearer(token) => Spellings::of(std::slice::from_ref(token)),
+            Self::Aws(keys) => keys.spellings(),
+        }
+    }
+
+    /// Returns whether the server has refused the token, and so has not executed the request.
+    pub(super) fn is_refused_by(&self, method: &str, response: &HttpResponse) -> bool {
+        response.status == 401
+            || (matches!(self, Self::Aws(_)) && Keys::are_refused_by(method, response))
+    }
+}
+
+/// One attempt to log in. It owns its inputs, because it outlives the request that starts it.
+pub(super) struct Attempt {
+    /// The inner HTTP sink, which guards addresses and follows no redirect.
+    pub(super) sink: Arc<dyn Sink>,
+    /// The client with the host's own identity.
+    pub(super) host: Client,
+    pub(super) endpoint: Arc<Endpoint>,
+    /// The request that needs the login.
+    pub(super) operation: AuthorizedOperation,
+    pub(super) scope: Scope,
+    pub(super) secrets: LoginSecrets,
+}
+
+impl Attempt {
+    pub(super) async fn run(self) -> Result<Issued, Fault> {
+        match &self.endpoint.login {
+            Some(Login::OAuth2(login)) => oauth::log_in(&self, login).await,
+            Some(Login::ServiceAccountToken(wanted)) => {
+                let (token, lifetime) = account_token::request(&self, wanted).await?;
+                Ok((Token::Bearer(token), lifetime))
+            }
+            Some(Login::SigV4(SigV4 {
+                keys: AwsKeys::WebIdentity(identity),
+                ..
+            })) => sts::assume_role(&self, identity).await,
+            _ => Err(unavailable("the endpoint has no token")),
+        }
+    }
+
+    /// Names the field for the token server's authority, because the endpoint's own `ca` does not apply there.
+    fn with_hint(&self, mut fault: Fault) -> Fault {
+        if fault.message.contains("invalid peer certificate") {
+            let field = match self.endpoint.login {
+                Some(Login::OAuth2(_)) => "oauth2.ca",
+                _ => "sigv4.webIdentity.ca",
+            };
+            fault.message = format!(
+                "{}; `{field}` sets the token server's authority",
+                fault.message
+            );
+        }
+        fault
+    }
+
+    /// Posts a form to the token server.
+    async fn post(
+        &self,
+        accept: &str,
+        authorization: Option<HeaderValue>,
+        form: Vec<u8>,
+    ) -> Result<HttpResponse, Fault> {
+        let headers = vec![
+            ("accept".into(), accept.into()),
+            (
+                "content-type".into(),
+                "application/x-www-form-urlencoded".into(),
+            ),
+        ];
+        let request = self.operation.login_request(headers, form);
+        let request = request.ok_or_else(|| unavailable("the endpoint has no token server"))?;
+        let credentials = Credentials {
+            header: authorization.map(|mut value| {
+                value.set_sensitive(true);
+                (AUTHORIZATION, value)
+            }),
+            ca: self.secrets.ca.clone(),
+            identity: self.secrets.identity.clone(),
+            ..Credentials::default()
+        };
+        let scope = Scope {
+            credentials: Some(Arc::new(credentials)),
+            ..self.scope.clone()
+        };
+        let response = self
+            .sink
+            .execute(&request, &scope)
+            .await
+            .map_err(|fault| self.with_hint(fault))?;
+        response
+            .http_response
+            .ok_or_else(|| unavailable("the sink returned no response"))
+    }
+}
+
+/// Describes a response without a token. `known` pairs each error code that a message may show with advice.
+fn refusal(url: &str, response: &HttpResponse, code: &str, known: &[(&str, &str)]) -> Fault {
+    let status = response.status;
+    let rest = match (known.iter().find(|(name, _)| *name == code), status) {
+        (Some((code, advice)), _) => &format!(" {code}; {advice}"),
+        (None, 200..300) => ", but without a usable token; check the URL of the login",
+        (None, 300..400) => ", and the host follows no redirect; declare the final URL",
+        (None, 429 | 500..) => "; the host retries",
+        (None, _) => "; check the URL and the credential of the login",
+    };
+    let host = host_of(url).unwrap_or_default();
+    unavailable(format!("{host} responded with {status}{rest}"))
+        .with_retry_after(retry_after::of(response, SystemClock.now()))
+}
+
+/// Returns whether an issued value fits into a header.
+fn is_usable(token: &str) -> bool {
+    (1..=MAX_TOKEN).contains(&token.len()) && token.bytes().all(|byte| byte.is_ascii_graphic())
+}
+
+/// Returns a fault that makes runs wait, because no change of their objects can help.
+pub(super) fn unavailable(message: impl Into<String>) -> Fault {
+    Fault::new(FaultKind::HttpUnavailable, message)
+}

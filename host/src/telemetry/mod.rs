@@ -1,0 +1,9 @@
+//! Shows what a host does, without secrets: metrics, Events, log lines and readiness reports.
+
+pub(crate) mod call_report;
+pub(crate) mod cause;
+pub mod events;
+pub mod metrics;
+pub mod observer;
+pub mod redaction;
+pub mod report;
