@@ -1,4 +1,4 @@
-//! Recognizes the SDK copies of commit 18dd30a, which do not fit the bindings that a build generates.
+//! Recognizes the SDK copies of release 0.0.1, which do not fit the bindings that a build generates.
 
 use std::path::Path;
 
@@ -22,7 +22,7 @@ pub(crate) fn check_sdk(folder: &Path, language: Language) -> Result<(), BuildEr
         return Ok(());
     }
     let message = format!(
-        "this copy of the SDK is from 18dd30a; run `configurator new {} fresh` in another folder, and replace the copy with fresh/sdk",
+        "this copy of the SDK is from 0.0.1; run `configurator new {} fresh` in another folder, and replace the copy with fresh/sdk",
         language.name()
     );
     Err(BuildError::manifest(sdk, message))

@@ -1,4 +1,4 @@
-//! Runs the scenarios of commit 18dd30a. A scenario counts as old while its Configurator has the old form.
+//! Runs the scenarios of release 0.0.1. A scenario counts as old while its Configurator has the old form.
 
 pub(crate) mod golden;
 

@@ -1,4 +1,4 @@
-//! The records that only commit 18dd30a wrote.
+//! The records that only release 0.0.1 wrote.
 
 /// Returns the last version of a deleted secret, if the record is the tombstone that the embedded store kept for it.
 pub(crate) fn deleted_version(record: &[u8]) -> Option<u64> {

@@ -22,7 +22,7 @@ const MACHINE_FIELDS: [&str; 6] = [
 
 /// The reason why a resource has no current form.
 #[derive(Debug, thiserror::Error)]
-#[error("cannot convert the {kind} {name:?} from the format of 18dd30a: {message}")]
+#[error("cannot convert the {kind} {name:?} from the format of 0.0.1: {message}")]
 pub struct UpgradeError {
     /// The position of the resource in the list.
     pub index: usize,
@@ -31,7 +31,7 @@ pub struct UpgradeError {
     message: String,
 }
 
-/// Returns whether an object is a Configurator of 18dd30a. Such an object lacks fields that every valid Configurator has.
+/// Returns whether an object is a Configurator of 0.0.1. Such an object lacks fields that every valid Configurator has.
 #[must_use]
 pub fn is_old_configurator(object: &Value) -> bool {
     let has = |path: &str| object.pointer(path).is_some();
@@ -42,7 +42,7 @@ pub fn is_old_configurator(object: &Value) -> bool {
             .any(has)
 }
 
-/// Converts objects that are known to come from 18dd30a, and returns how many it changed. Keeps their metadata and status. A Command gets
+/// Converts objects that are known to come from 0.0.1, and returns how many it changed. Keeps their metadata and status. A Command gets
 /// the target kind `Unknown` if its Configurator is missing.
 ///
 /// # Errors

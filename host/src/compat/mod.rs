@@ -1,4 +1,4 @@
-//! Converts what users wrote or stored for commit 18dd30a. A host converts no resource that it finds in the API.
+//! Converts what users wrote or stored for release 0.0.1. A host converts no resource that it finds in the API.
 
 mod documents;
 mod keepers;

@@ -1,4 +1,4 @@
-//! The recordings of 18dd30a, which have the same version number as today's.
+//! The recordings of 0.0.1, which have the same version number as today's.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use serde_json::value::{RawValue, to_raw_value};
 /// A JSON object whose values keep their text, because a replay must pass the recorded documents unchanged.
 type Fields = BTreeMap<String, Box<RawValue>>;
 
-/// Returns a recording of 18dd30a in today's form, or `None` for any other text.
+/// Returns a recording of 0.0.1 in today's form, or `None` for any other text.
 pub(crate) fn upgrade(text: &[u8]) -> Option<Vec<u8>> {
     let mut recording: Fields = serde_json::from_slice(text).ok()?;
     let name: String = take(&mut recording, "configurator")?;
@@ -37,7 +37,7 @@ pub(crate) fn upgrade(text: &[u8]) -> Option<Vec<u8>> {
     serde_json::to_vec(&recording).ok()
 }
 
-/// Returns whether 18dd30a wrote the recording with these objects and uids. That release never deleted one, so the host keeps it.
+/// Returns whether 0.0.1 wrote the recording with these objects and uids. That release never deleted one, so the host keeps it.
 pub(crate) fn is_permanent(objects: &[String], uids: &[String]) -> bool {
     uids.is_empty() && !objects.is_empty()
 }

@@ -1,4 +1,4 @@
-/* Deprecated names of commit 18dd30a. */
+/* Deprecated names of release 0.0.1. */
 #ifndef CONFIGURATOR_COMPAT_H
 #define CONFIGURATOR_COMPAT_H
 

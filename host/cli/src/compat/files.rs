@@ -1,4 +1,4 @@
-//! Converts the manifests and scenarios of commit 18dd30a.
+//! Converts the manifests and scenarios of release 0.0.1.
 
 use std::path::{Path, PathBuf};
 use std::sync::Once;
@@ -74,7 +74,7 @@ pub(crate) fn print(paths: &[PathBuf]) -> Result<()> {
         }
         if document.kind() == "Flow" && document.object.pointer("/metadata/namespace").is_none() {
             input::warn(format_args!(
-                "the Flow {:?} is unchanged, because no old Configurator in these files uses it; if 18dd30a ran it, change its kind to ClusterFlow",
+                "the Flow {:?} is unchanged, because no old Configurator in these files uses it; if 0.0.1 ran it, change its kind to ClusterFlow",
                 document.name()
             ));
         }
@@ -153,7 +153,7 @@ fn warn(file: &Path) {
     static WARNED: Once = Once::new();
     WARNED.call_once(|| {
         input::warn(format_args!(
-            "{} uses the format of 18dd30a, in which Configurators and their rules cover the whole cluster; this command converts \
+            "{} uses the format of 0.0.1, in which Configurators and their rules cover the whole cluster; this command converts \
              such files in memory, and `configurator migrate -f FILE` prints the current form",
             file.display()
         ));

@@ -1,4 +1,4 @@
-//! Migrates a data folder of 18dd30a that has an embedded API.
+//! Migrates a data folder of 0.0.1 that has an embedded API.
 //!
 //! The migration works on a copy of the API's file, and one rename commits it. Before that, it only adds records to the config store,
 //! which the old program discards. Everything happens inside the folder, because it may be a mounted volume.
@@ -29,7 +29,7 @@ const SECRETS: &str = "secrets.redb";
 const DEFINITION: &[u8] =
     b"o/apiextensions.k8s.io/customresourcedefinitions//configurators.configurator.dev";
 
-/// Migrates the data folder of a starting host, if 18dd30a wrote it. Call this outside an async runtime.
+/// Migrates the data folder of a starting host, if 0.0.1 wrote it. Call this outside an async runtime.
 pub fn migrate_at_start(settings: &Settings) -> Result<()> {
     if let Some(data) = settings
         .data_dir
@@ -43,7 +43,7 @@ pub fn migrate_at_start(settings: &Settings) -> Result<()> {
         .is_empty()
     {
         tracing::warn!(
-            "migrated the data folder from commit 18dd30a; the old files are in {}",
+            "migrated the data folder from release 0.0.1; the old files are in {}",
             data.join(BACKUP).display()
         );
     }
@@ -86,7 +86,7 @@ pub(super) fn migrate(
     let _ = fs::remove_dir(&staging);
     let changes = changes.with_context(|| {
         format!(
-            "cannot migrate {}, which the program of commit 18dd30a can still open",
+            "cannot migrate {}, which the program of release 0.0.1 can still open",
             data.display()
         )
     })?;

@@ -1,4 +1,4 @@
-//! `configurator migrate`: converts a cluster, a data folder or files of 18dd30a.
+//! `configurator migrate`: converts a cluster, a data folder or files of 0.0.1.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -89,11 +89,11 @@ pub fn migrate(args: &MigrateArgs) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Refuses an installed CustomResourceDefinition of 18dd30a.
+/// Refuses an installed CustomResourceDefinition of 0.0.1.
 pub fn check_definition(live: &Value) -> Result<()> {
     ensure!(
         !has_old_scope(live),
-        "the API has the CustomResourceDefinitions of commit 18dd30a, whose scope has changed. Do not delete them. \
+        "the API has the CustomResourceDefinitions of release 0.0.1, whose scope has changed. Do not delete them. \
          Stop all hosts, and run `configurator migrate` with their settings"
     );
     Ok(())
@@ -107,7 +107,7 @@ async fn migrate_cluster(args: &MigrateArgs, mut settings: Settings) -> Result<V
     );
     ensure!(
         settings.cluster_store.enabled != Some(true),
-        "18dd30a had no cluster store; migrate with its stores, and then move them with `configurator store export` and `import`"
+        "release 0.0.1 had no cluster store; migrate with its stores, and then move them with `configurator store export` and `import`"
     );
     settings.cluster_store.enabled = Some(false);
     folder::check_stores_exist(&settings, args.options)?;

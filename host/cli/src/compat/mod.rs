@@ -1,4 +1,4 @@
-//! Accepts what users wrote or stored for commit 18dd30a.
+//! Accepts what users wrote or stored for release 0.0.1.
 
 pub(crate) mod files;
 pub(crate) mod folder;

@@ -1,4 +1,4 @@
-//! The bindings of the contract of commit 18dd30a, which also has the version 0.1.0. Only the type of `handle` tells the two apart.
+//! The bindings of the contract of release 0.0.1, which also has the version 0.1.0. Only the type of `handle` tells the two apart.
 //!
 //! Component types are structural, so these bindings declare only the types that differ. They convert from and to the current bindings,
 //! and an output passes the same checks in both contracts.

@@ -25,7 +25,7 @@ pub(super) struct Definitions {
     pub(super) is_incomplete: bool,
 }
 
-/// Returns whether a CustomResourceDefinition of the group `configurator.dev` has the scope that it had in 18dd30a, and only there.
+/// Returns whether a CustomResourceDefinition of the group `configurator.dev` has the scope that it had in 0.0.1, and only there.
 #[must_use]
 pub fn has_old_scope(definition: &Value) -> bool {
     matches!(kind_of(definition), "Configurator" | "Flow")

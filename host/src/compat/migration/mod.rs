@@ -1,4 +1,4 @@
-//! Converts what hosts of 18dd30a stored in an API and in a config store.
+//! Converts what hosts of 0.0.1 stored in an API and in a config store.
 //!
 //! A migration keeps no journal. Every write is idempotent, and the old resources go last, so a new [`Migration`] after a crash finds the
 //! remaining work. The config store only gains records. Hosts later remove the old ones, like those of any deleted Configurator.
@@ -179,7 +179,7 @@ impl Migration {
         })
     }
 
-    /// Checks that no host of 18dd30a reacts to a temporary Configurator within `wait`. A host without shards holds no Lease.
+    /// Checks that no host of 0.0.1 reacts to a temporary Configurator within `wait`. A host without shards holds no Lease.
     ///
     /// # Errors
     /// Fails if a host is running, or the API refuses a request.

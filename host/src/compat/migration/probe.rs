@@ -1,4 +1,4 @@
-//! Detects a running host of 18dd30a by the status that it gives a new Configurator.
+//! Detects a running host of 0.0.1 by the status that it gives a new Configurator.
 
 use std::time::Duration;
 

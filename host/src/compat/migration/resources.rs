@@ -28,7 +28,7 @@ const ROLLOUT_FIELDS: [&str; 4] = [
     "rolledBack",
 ];
 
-/// A Configurator or a Flow of 18dd30a.
+/// A Configurator or a Flow of 0.0.1.
 pub(super) struct OldResource {
     pub(super) old: Value,
     /// The converted document.

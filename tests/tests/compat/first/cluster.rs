@@ -1,4 +1,4 @@
-//! `configurator migrate` on a cluster that a host of 18dd30a has used.
+//! `configurator migrate` on a cluster that a host of 0.0.1 has used.
 
 use std::fs;
 

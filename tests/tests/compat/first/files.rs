@@ -7,7 +7,7 @@ use configurator_tests::guests;
 
 use crate::released::fixture::Fixture;
 
-pub const WARNING: &str = "uses the format of 18dd30a";
+pub const WARNING: &str = "uses the format of 0.0.1";
 const FLOW: &str = "scenarios/a-flow-is-signaled.yaml";
 
 pub fn sources() -> Result<Fixture> {

@@ -1,4 +1,4 @@
-//! A data folder and the recordings of 18dd30a.
+//! A data folder and the recordings of 0.0.1.
 
 use std::convert::Infallible;
 use std::fs;

@@ -1,4 +1,4 @@
-//! Opens and runs what a user of commit 18dd30a has.
+//! Opens and runs what a user of release 0.0.1 has.
 
 mod cluster;
 mod conversion;

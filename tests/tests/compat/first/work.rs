@@ -1,4 +1,4 @@
-//! The work that the host of 18dd30a left unfinished, and the check that today's host finishes it.
+//! The work that the host of 0.0.1 left unfinished, and the check that today's host finishes it.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The store in the cluster and the store archive, as 3c31281c wrote them.
+//! The store in the cluster and the store archive, as 0.2.0 wrote them.
 
 use std::fs;
 use std::sync::Arc;

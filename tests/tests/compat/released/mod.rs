@@ -1,4 +1,4 @@
-//! Opens and runs what a user of commit 68d71fbf or 3c31281c has.
+//! Opens and runs what a user of release 0.1.0 or 0.2.0 has.
 
 mod cluster_store;
 pub mod data;

@@ -1,4 +1,4 @@
-//! The webhooks, endpoints, schedules and straight-line handlers of 3c31281c, with the modules that it built.
+//! The webhooks, endpoints, schedules and straight-line handlers of 0.2.0, with the modules that it built.
 
 use std::fs;
 use std::sync::mpsc;

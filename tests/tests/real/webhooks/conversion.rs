@@ -242,7 +242,7 @@ async fn on_a_cluster_the_host_warns_about_a_missing_placeholder_and_a_missing_r
     until_registered(cluster).await?;
     drop(host);
 
-    // The roles of 3c31281c.
+    // The roles of 0.2.0.
     let mut role: Value =
         serde_json::from_str(&cluster.kubectl("get clusterrole configurator -o json", ""))?;
     for rule in role["rules"].as_array_mut().unwrap() {

@@ -284,7 +284,7 @@ async fn a_failed_registration_shows_in_the_status_and_spares_the_neighbors() ->
         "--webhooks",
     );
     cluster.kubectl("apply -f -", &roles);
-    // The roles of 3c31281c.
+    // The roles of 0.2.0.
     let mut role: Value =
         serde_json::from_str(&cluster.kubectl("get clusterrole configurator -o json", ""))?;
     for rule in role["rules"].as_array_mut().unwrap() {

@@ -28,7 +28,7 @@ enum Variant {
     Shuffled {
         seed: u64,
     },
-    /// The program of `3c31281c` makes the objects, and today's runs during the backup.
+    /// The program of 0.2.0 makes the objects, and today's runs during the backup.
     Upgraded,
     /// That program also runs during the backup, so the command must precede the hosts.
     Released,
