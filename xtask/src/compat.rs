@@ -1,6 +1,8 @@
 //! Builds the releases from the git history, so that the full tier can compare today's code with them.
 
 mod api;
+pub mod public_items;
+mod rustdoc;
 mod signatures;
 
 use std::fs;
@@ -15,6 +17,7 @@ use crate::{cache, cargo, languages, prerequisites};
 
 /// A release that today's code must stay compatible with.
 struct Release {
+    version: &'static str,
     commit: &'static str,
     /// The libraries that first appeared in this release, without the prefix `configurator-`.
     new_crates: &'static [&'static str],
@@ -25,6 +28,7 @@ struct Release {
 /// The releases, oldest first.
 const RELEASES: [Release; 2] = [
     Release {
+        version: "0.1.0",
         commit: "68d71fbf",
         new_crates: &[
             "apiserver",
@@ -50,6 +54,7 @@ const RELEASES: [Release; 2] = [
         needs_protoc: true,
     },
     Release {
+        version: "0.2.0",
         commit: "3c31281c",
         new_crates: &["console", "files", "yaml"],
         needs_protoc: false,

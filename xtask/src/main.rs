@@ -4,6 +4,7 @@ mod bench;
 mod book;
 mod controlplane;
 mod demo;
+mod generate;
 mod guests;
 mod install;
 mod interpreters;
@@ -60,6 +61,8 @@ enum Task {
     Test(test::Test),
     /// Run what a change must pass: lints, the quick tests, and the tests on real servers and in other languages.
     Ci(test::Ci),
+    /// Rewrite the generated files: CRDs, manifests, reference pages and the lists of public items.
+    Generate(generate::Generate),
     /// Build the documentation site, and print where it is.
     Book(book::Book),
     /// Build and verify the artifacts of a release, and print where they are.
@@ -82,6 +85,7 @@ fn main() -> ExitCode {
         Task::Install(install) => install.run(),
         Task::Test(test) => test.run(),
         Task::Ci(ci) => ci.run(),
+        Task::Generate(generate) => generate.run(),
         Task::Book(book) => book.run(),
         Task::Release(release) => release.run(),
         Task::Bench(bench) => bench.run(),

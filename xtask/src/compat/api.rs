@@ -1,13 +1,12 @@
 //! Compares the public Rust API with each release.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, Result, ensure};
-use serde_json::Value;
 
+use super::rustdoc::{self, document, json_file, read};
 use super::{RELEASES, Release, signatures, with_release};
 use crate::{cache, cargo, languages};
 
@@ -29,23 +28,21 @@ const ALLOWED: [&str; 4] = [
 /// Fails with a list of the incompatible changes, or if a build fails.
 pub fn check_api() -> Result<()> {
     let checker = checker()?;
-    // With the examples, the dependencies have the same features as for clippy, so cargo does not check them again.
-    languages::run(document(cargo::in_workspace()?)?.args(["--workspace", "--examples"]))?;
-    let documented = cache::target()?.join("doc");
+    let documented = rustdoc::of_workspace()?;
     let mut problems = Vec::new();
     let mut crates = Vec::new();
     for release in &RELEASES {
         crates.extend_from_slice(release.new_crates);
-        let (commit, baseline) = (release.commit, baseline(release, &crates)?);
+        let (version, baseline) = (release.version, baseline(release, &crates)?);
         for name in &crates {
-            eprintln!("xtask: comparing configurator-{name} with {commit}");
+            eprintln!("xtask: comparing configurator-{name} with {version}");
             let (released, current) = (json_file(&baseline, name), json_file(&documented, name));
             let mut found = run_checker(&checker, &released, &current)?;
             found.extend(signatures::changes(&read(&released)?, &read(&current)?));
             problems.extend(
                 found
                     .iter()
-                    .map(|problem| format!("configurator-{name} of {commit}: {problem}")),
+                    .map(|problem| format!("configurator-{name} of {version}: {problem}")),
             );
         }
     }
@@ -97,34 +94,6 @@ fn checker() -> Result<PathBuf> {
         },
     )?;
     Ok(folder.join("bin").join(CHECKER))
-}
-
-/// Makes a cargo command write the rustdoc JSON of libraries.
-fn document(mut cargo: Command) -> Result<Command> {
-    // JSON needs RUSTC_BOOTSTRAP. Only rustdoc gets the variable, because build scripts watch it and would rebuild most dependencies.
-    let rustdoc = cache::dir()?.join("unstable-rustdoc");
-    fs::write(
-        &rustdoc,
-        "#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc \"$@\"\n",
-    )?;
-    fs::set_permissions(&rustdoc, fs::Permissions::from_mode(0o755))?;
-    cargo
-        .args(["doc", "--locked", "--no-deps", "--lib"])
-        .env("RUSTDOC", rustdoc)
-        .env(
-            "RUSTDOCFLAGS",
-            "-Zunstable-options --output-format=json --cap-lints=allow",
-        );
-    Ok(cargo)
-}
-
-fn json_file(folder: &Path, name: &str) -> PathBuf {
-    folder.join(format!("configurator_{name}.json"))
-}
-
-fn read(file: &Path) -> Result<Value> {
-    let unreadable = || format!("cannot read {}", file.display());
-    serde_json::from_slice(&fs::read(file).with_context(unreadable)?).with_context(unreadable)
 }
 
 /// Returns the report of each lint that fails and is not [allowed](ALLOWED).

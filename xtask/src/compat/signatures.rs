@@ -6,18 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-/// The places in which an item lists its fields, variants, methods and `impl` blocks.
-const CHILDREN: [&str; 9] = [
-    "/inner/struct/kind/plain/fields",
-    "/inner/struct/kind/tuple",
-    "/inner/struct/impls",
-    "/inner/enum/variants",
-    "/inner/enum/impls",
-    "/inner/variant/kind/struct/fields",
-    "/inner/variant/kind/tuple",
-    "/inner/trait/items",
-    "/inner/impl/items",
-];
+use super::rustdoc::{CHILDREN, at, list, name_of};
+
 /// The places in which an item states a type, apart from parameters.
 const TYPES: [&str; 6] = [
     "/inner/struct_field",
@@ -132,44 +122,12 @@ fn without_paths(value: &Value) -> Value {
     }
 }
 
-fn at<'a>(value: &'a Value, pointer: &str) -> &'a Value {
-    value.pointer(pointer).unwrap_or(&Value::Null)
-}
-
-fn list<'a>(value: &'a Value, pointer: &str) -> impl Iterator<Item = &'a Value> {
-    at(value, pointer).as_array().into_iter().flatten()
-}
-
-fn name_of(item: &Value) -> &str {
-    at(item, "/name").as_str().unwrap_or_default()
-}
-
 #[cfg(test)]
 mod tests {
-    use std::fs;
-    use std::process::Command;
-
     use anyhow::Result;
 
     use super::*;
-
-    /// Runs the installed rustdoc, so that the test notices a change of its format.
-    fn document(source: &str) -> Result<Value> {
-        let folder = tempfile::tempdir()?;
-        fs::write(folder.path().join("lib.rs"), source)?;
-        let output = Command::new("rustdoc")
-            .args([
-                "-Zunstable-options",
-                "--output-format=json",
-                "--edition=2024",
-                "-o-",
-            ])
-            .arg(folder.path().join("lib.rs"))
-            .env("RUSTC_BOOTSTRAP", "1")
-            .output()?;
-        assert!(output.status.success(), "{output:?}");
-        Ok(serde_json::from_slice(&output.stdout)?)
-    }
+    use crate::compat::rustdoc::of_source as document;
 
     #[test]
     fn retyping_is_found_while_additions_and_moves_are_allowed() -> Result<()> {

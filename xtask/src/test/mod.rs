@@ -58,7 +58,7 @@ impl Test {
             false => &[CC],
         })?;
         let tier = if self.full { Tier::Full } else { Tier::Quick };
-        run_tests(Tier::Quick..=tier, area, None, &mut stages)?;
+        run_tests(Tier::Quick..=tier, area, Options::default(), &mut stages)?;
         if is_everything {
             for (name, check) in CHECKS {
                 stages.run(name, check)?;
@@ -98,18 +98,42 @@ impl Ci {
         } else {
             Tier::Quick
         };
-        run_tests(first..=Tier::Ci, self.area.as_deref(), None, &mut stages)
+        run_tests(
+            first..=Tier::Ci,
+            self.area.as_deref(),
+            Options::default(),
+            &mut stages,
+        )
     }
+}
+
+/// Runs the tests of an area so that they rewrite the files that they otherwise check.
+pub fn update(area: &str, stages: &mut Stages) -> Result<()> {
+    let options = Options {
+        updates: true,
+        ..Options::default()
+    };
+    run_tests(Tier::Quick..=Tier::Full, Some(area), options, stages)
+}
+
+/// The ways in which a run of tests differs from the usual one.
+#[derive(Default)]
+struct Options {
+    /// Other versions of the servers.
+    servers: Option<setup::InstallServers>,
+    /// Whether tests accept their output as the expected one.
+    updates: bool,
 }
 
 /// Runs the Rust tests whose first tier is one of `tiers`.
 fn run_tests(
     tiers: RangeInclusive<Tier>,
     area: Option<&str>,
-    servers: Option<setup::InstallServers>,
+    Options { servers, updates }: Options,
     stages: &mut Stages,
 ) -> Result<()> {
     let mut variables = setup::variables(*tiers.end())?;
+    variables.extend(updates.then(|| ("UPDATE_EXPECT".into(), "1".into())));
     let catalog = Catalog::read()?;
     let tests = stages.run("build", runner::build)?;
     // Other systems do not compile every test.
@@ -173,7 +197,10 @@ fn test_versions() -> Result<()> {
         run_tests(
             Tier::Quick..=Tier::Full,
             Some("portable"),
-            Some(servers),
+            Options {
+                servers: Some(servers),
+                ..Options::default()
+            },
             &mut Stages::default(),
         )
     };
