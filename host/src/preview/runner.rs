@@ -31,7 +31,7 @@ use crate::host_context::HostContext;
 use crate::records::identity::Origins;
 use crate::records::seal::HostKey;
 use crate::restore::Detector;
-use crate::sets::{InventoryStore, ServedKinds, SetRun, Sets, Stores};
+use crate::sets::{InventoryStore, ServedKinds, SetContext, SetRun, Sets, Stores};
 use crate::sinks::Sinks;
 use crate::sinks::configstore::ConfigstoreSink;
 use crate::sinks::response_budget::PausedResponses;
@@ -314,7 +314,7 @@ impl<'a> Runner<'a> {
         let mut refusals = Vec::new();
         let failure = loop {
             let redactor = Arc::new(self.journal.redactor());
-            let set_run = SetRun {
+            let set_run = SetRun::new(SetContext {
                 run,
                 sets: &self.sets,
                 background: &self.host.handlers.background,
@@ -329,9 +329,8 @@ impl<'a> Runner<'a> {
                 client: &self.client,
                 resource: &self.loaded.resource,
                 is_canary: false,
-                is_new: false,
                 journal: Some(&self.journal),
-            };
+            });
             step = match step {
                 Step::Call(call) => {
                     let result = self.call(run, &call).await?;
@@ -376,7 +375,7 @@ impl<'a> Runner<'a> {
                     self.kubernetes
                         .visit_definitions(|definition| self.sets.kinds.assume_served(definition))
                         .await;
-                    let outcome = set_run.reconcile(&request, None).await;
+                    let outcome = set_run.reconcile(&request, None, false).await;
                     run.on_set(outcome, clock.now())
                 }
                 Step::DeleteMembers => {

@@ -432,11 +432,7 @@ impl Driver {
         self.learn(sources).await;
         let outcome = match (placed, self.set_run()) {
             (Err(fault), _) => SetOutcome::Refused(Failure::of_request("desired", fault)),
-            (Ok(is_new), Some(set_run)) => {
-                SetRun { is_new, ..set_run }
-                    .reconcile(request, desired)
-                    .await
-            }
+            (Ok(is_new), Some(set_run)) => set_run.reconcile(request, desired, is_new).await,
             (Ok(_), None) => SetOutcome::Failed(no_sets_failure()),
         };
         if let (SetOutcome::Waiting { .. }, Some(sets), [owner]) =

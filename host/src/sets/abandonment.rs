@@ -6,13 +6,17 @@
 use configurator_core::desired::marks;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::deletion::TerminationPolicy;
-use configurator_core::run::RunMember;
+use configurator_core::run::{Run, RunMember};
 use serde_json::Value;
 
-use super::reconcile::SetRun;
-use super::registry::TakenSet;
-use super::turn::Goal;
-use crate::shards::Permit;
+use super::context::SetContext;
+use super::events::SetEvents;
+use super::owner::inventory_owner;
+use super::planning::Goal;
+use super::registry::{Sets, TakenSet};
+use super::storage::SetStorage;
+use super::turn::Attempt;
+use super::undo::Histories;
 use crate::telemetry::events::HostEvent;
 
 /// The maximum length of the reason in an Event, in characters.
@@ -25,15 +29,36 @@ pub(super) fn reason_of(owner: &Value) -> Option<String> {
     Some(reason).filter(|reason| !reason.is_empty())
 }
 
-impl SetRun<'_> {
+/// The end of a set that leaves its members in place.
+pub(super) struct Abandonment<'a> {
+    run: &'a Run,
+    sets: &'a Sets,
+    storage: SetStorage<'a>,
+    events: SetEvents<'a>,
+    histories: Histories<'a>,
+    attempt: Attempt<'a>,
+}
+
+impl<'a> Abandonment<'a> {
+    pub(super) fn new(context: &SetContext<'a>) -> Self {
+        Self {
+            run: context.run,
+            sets: context.sets,
+            storage: SetStorage::new(context),
+            events: SetEvents::new(context),
+            histories: Histories::new(context),
+            attempt: Attempt::new(context),
+        }
+    }
+
     /// Deletes only the inventory of an owner. Makes one attempt to remove the set's marks from the members. If the inventory is damaged,
     /// the members are unknown and keep their marks.
-    pub(super) async fn abandon(self, member: &RunMember, reason: &str) -> Result<(), Fault> {
-        let owner = self.owner_of(member);
+    pub(super) async fn abandon(&self, member: &RunMember, reason: &str) -> Result<(), Fault> {
+        let owner = inventory_owner(self.run, member);
         let TakenSet { live, inbox, .. } = self.sets.take(&member.key, &member.uid);
         let loaded = match live {
             Some(cached) => Ok(cached),
-            None => self.load(&owner).await,
+            None => self.storage.load(&owner).await,
         };
         let has_history = loaded
             .as_ref()
@@ -49,7 +74,7 @@ impl SetRun<'_> {
                 set.members.retain_all();
                 set.retry_unserved_kinds();
                 let goal = Goal::Empty(TerminationPolicy::Delete, None);
-                self.execute_actions(&mut set, &inbox, goal, None).await?;
+                self.attempt.execute(&mut set, &inbox, goal, None).await?;
                 match set.members.inventory().count() {
                     0 => "the host removed its marks from the members".to_owned(),
                     number => format!("{number} of its members still have its marks"),
@@ -61,17 +86,15 @@ impl SetRun<'_> {
             Err(fault) => return Err(fault),
         };
         if has_history {
-            self.delete_history(&member.uid).await?;
+            self.histories.delete(&member.uid).await?;
         }
-        self.wait_for_permit().await;
-        let fences = Permit::fences_of(self.permit);
-        self.sets.inventories.discard(&owner, fences).await?;
-        self.sets.forget(&member.uid);
-        self.publisher.emit(self.redactor.pass(HostEvent::warning(
-            self.subject(member),
+        self.storage.wait_for_permit().await;
+        self.storage.discard(&owner).await?;
+        self.events.emit(HostEvent::warning(
+            self.events.subject(member),
             "SetAbandoned",
             format!("the set is abandoned, and no member was deleted ({reason}): {marks_outcome}"),
-        )));
+        ));
         Ok(())
     }
 }

@@ -23,15 +23,18 @@ use serde_json::Value;
 use tracing::Instrument as _;
 
 use super::containers::Survivors;
+use super::context::SetContext;
+use super::events::SetEvents;
 use super::inventory::receipts::Receipt;
 use super::kinds::{KindName, ServedKind, ServedKinds};
 use super::live::{LiveSet, object_of};
 use super::member_cache::MemberCache;
+use super::planning::Goal;
 use super::refusals::Refusal;
+use super::registry::Sets;
 use super::requests::{MemberRequests, Target};
 use super::snapshot::{ReadSource, generation};
 use super::stores::{Stores, if_found};
-use super::turn::Goal;
 use super::watched_kinds::WatchedKind;
 use crate::clock::SharedClock;
 use crate::effects::executor::Executor;
@@ -59,11 +62,11 @@ pub(super) struct MemberActions<'a> {
     pub(super) metrics: &'a Metrics,
     pub(super) clock: &'a SharedClock,
     pub(super) stores: &'a Stores,
-    pub(super) publisher: &'a crate::telemetry::events::RunPublisher,
+    pub(super) events: SetEvents<'a>,
     pub(super) journal: Option<&'a crate::effects::dry_run::Journal>,
     pub(super) cache: Option<&'a MemberCache>,
     /// If set, the observation of a member fails while no watch or listing can keep it current.
-    pub(super) watcher: Option<&'a super::registry::Sets>,
+    pub(super) watcher: Option<&'a Sets>,
 }
 
 /// An action, with all the data that it needs from the set.
@@ -233,7 +236,34 @@ impl PreparedAction {
     }
 }
 
-impl MemberActions<'_> {
+impl<'a> MemberActions<'a> {
+    pub(super) fn new(context: &SetContext<'a>) -> Self {
+        Self {
+            run: context.run,
+            executor: context.executor,
+            client: context.client,
+            redactor: context.redactor,
+            kinds: &context.sets.kinds,
+            responses: context.responses,
+            permit: context.permit,
+            metrics: context.metrics,
+            clock: context.clock,
+            stores: &context.sets.stores,
+            events: SetEvents::new(context),
+            journal: context.journal,
+            cache: context.sets.cache.as_ref(),
+            watcher: None,
+        }
+    }
+
+    /// Returns the actions for members whose readiness the status reports.
+    pub(super) fn watching(self, sets: &'a Sets) -> Self {
+        Self {
+            watcher: Some(sets),
+            ..self
+        }
+    }
+
     /// Executes an action. Sends nothing before `start` completes.
     ///
     /// # Errors

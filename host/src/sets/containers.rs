@@ -18,24 +18,24 @@ use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::removal::is_retained;
 use configurator_core::layers::Write;
 use configurator_core::run::Run;
+use configurator_core::time::Timestamp;
 use kube::api::{Api, ListParams};
 use serde_json::Value;
 
 use super::actions::{ActionOutcome, MemberActions};
 use super::contents::ContentsReader;
+use super::faults::invalid;
 use super::kinds::ServedKind;
 use super::live::LiveSet;
+use super::planning::Goal;
 use super::policy::policy_of;
-use super::reconcile::{SetRun, invalid};
 use super::requests::MemberRequests;
 use super::states::State;
 use super::stores::StoreRequests;
-use super::turn::Goal;
 use crate::cluster::faults::fault_of;
 use crate::objects::{self, text};
-use crate::resource::object_set::{ObjectSet, ObjectSetStatus, OnDeleteSpec};
+use crate::resource::object_set::{ObjectSet, OnDeleteSpec};
 use crate::shards::Permit;
-use crate::telemetry::events::{HostEvent, Subject};
 
 const PREFIX: &str = "retained/";
 
@@ -161,7 +161,7 @@ impl MemberActions<'_> {
         Ok(Some(match decide(&facts) {
             Verdict::Delete => return Ok(None),
             Verdict::DeleteUnchecked(obstacle) => {
-                self.warn(
+                self.events.warn(
                     "ContainerUnchecked",
                     format!("{container} is deleted with everything in it, although {obstacle}"),
                 );
@@ -187,19 +187,6 @@ impl MemberActions<'_> {
                 ActionOutcome::Rejected(invalid(format!("{}; {remedy}", reason(obstacle))))
             }
         }))
-    }
-
-    /// Publishes a warning about the owner, or notes it in a preview.
-    pub(super) fn warn(self, reason: &'static str, message: String) {
-        if let Some(journal) = self.journal {
-            journal.note(message);
-        } else if let Some(owner) = self.run.members().first() {
-            let subject = Subject::watched(self.run.configurator(), &owner.key, &owner.uid);
-            let event = self
-                .redactor
-                .pass(HostEvent::warning(subject, reason, message));
-            self.publisher.emit(event.map(HostEvent::distinct));
-        }
     }
 
     /// Returns the first member of any set that is in a container and must stay.
@@ -317,78 +304,65 @@ impl MemberActions<'_> {
     }
 }
 
-impl SetRun<'_> {
-    /// Notes what an attempt keeps and deletes, if the set has a container. Any difference from the last attempt ends the holds.
-    pub(super) fn prepare_containers(self, set: &mut LiveSet, goal: Goal<'_>) {
-        let (policy, entries, change) = match goal {
-            Goal::Desired(policy, _, checked, change) => {
-                (policy, checked.graph.entries(), Some(change))
+/// Notes what an attempt keeps and deletes, if the set has a container. Any difference from the last attempt ends the holds.
+pub(super) fn prepare_containers(run: &Run, set: &mut LiveSet, goal: Goal<'_>) {
+    let (policy, entries, change) = match goal {
+        Goal::Desired(policy, _, checked, change) => {
+            (policy, checked.graph.entries(), Some(change))
+        }
+        Goal::Empty(policy, _) => (policy, &[][..], None),
+    };
+    let has_container = set.members.iter().any(|(key, _)| key.is_container());
+    let survivors = has_container.then(|| {
+        let desired = BTreeSet::from_iter(entries.iter().map(|entry| entry.key.clone()));
+        let (mut retained, mut leaving) = (Vec::new(), BTreeSet::new());
+        for (key, member) in set.members.inventory() {
+            if is_retained(key, member.facts.on_delete, policy) {
+                retained.push(key.clone());
+            } else if !desired.contains(key) {
+                leaving.insert(key.clone());
             }
-            Goal::Empty(policy, _) => (policy, &[][..], None),
-        };
-        let has_container = set.members.iter().any(|(key, _)| key.is_container());
-        let survivors = has_container.then(|| {
-            let desired = BTreeSet::from_iter(entries.iter().map(|entry| entry.key.clone()));
-            let (mut retained, mut leaving) = (Vec::new(), BTreeSet::new());
-            for (key, member) in set.members.inventory() {
-                if is_retained(key, member.facts.on_delete, policy) {
-                    retained.push(key.clone());
-                } else if !desired.contains(key) {
-                    leaving.insert(key.clone());
-                }
-            }
-            Arc::new(Survivors {
-                desired,
-                retained,
-                leaving,
-                policy,
-                change: change.map(str::to_owned),
-                confirmed: marks::annotation(&owner_in(self.run), marks::CONFIRM_PRUNE)
-                    .map(str::to_owned),
-            })
-        });
-        if set.survivors != survivors {
-            set.members.clear_holds();
-            set.survivors = survivors;
         }
+        Arc::new(Survivors {
+            desired,
+            retained,
+            leaving,
+            policy,
+            change: change.map(str::to_owned),
+            confirmed: marks::annotation(&owner_in(run), marks::CONFIRM_PRUNE).map(str::to_owned),
+        })
+    });
+    if set.survivors != survivors {
+        set.members.clear_holds();
+        set.survivors = survivors;
     }
+}
 
-    /// Makes the next plan release a container instead of deleting it.
-    pub(super) fn keep_container(self, set: &mut LiveSet, key: &MemberKey, reason: String) {
-        set.attempts.remove(key);
-        set.end_action(key, None);
-        if let Some(member) = &mut set.members.get_mut(key).member {
-            member.facts.on_delete = OnDelete::Retain;
-        }
-        self.actions().warn("ContainerKept", reason);
+/// Makes the next plan release a container instead of deleting it.
+pub(super) fn keep_container(set: &mut LiveSet, key: &MemberKey) {
+    set.attempts.remove(key);
+    set.end_action(key, None);
+    if let Some(member) = &mut set.members.get_mut(key).member {
+        member.facts.on_delete = OnDelete::Retain;
     }
+}
 
-    /// Leaves a container alone until its next check.
-    pub(super) fn hold_container(self, set: &mut LiveSet, key: &MemberKey, hold: Hold) {
-        set.attempts.remove(key);
-        set.end_action(key, None);
-        let containers = set
-            .members
-            .iter()
-            .filter(|(key, _)| key.is_container())
-            .count();
-        let interval = match hold.lacks_permission {
-            true => REFUSED_CHECK_INTERVAL,
-            false => CHECK_INTERVAL,
-        };
-        let intervals = u32::try_from(containers.div_ceil(CHECKS_PER_INTERVAL)).unwrap_or(1);
-        set.members
-            .set_hold(key, hold, self.clock.now().after(interval * intervals));
-    }
-
-    /// Publishes an Event if the status asks for a new confirmation.
-    pub(super) fn report_unconfirmed(self, set: &LiveSet, status: &ObjectSetStatus) {
-        if State::of(status) == Some(State::Unconfirmed) && status.waiting_for != set.waiting_for()
-        {
-            self.actions()
-                .warn("PruneUnconfirmed", status.waiting_for.clone());
-        }
-    }
+/// Leaves a container alone until its next check.
+pub(super) fn hold_container(set: &mut LiveSet, key: &MemberKey, hold: Hold, now: Timestamp) {
+    set.attempts.remove(key);
+    set.end_action(key, None);
+    let containers = set
+        .members
+        .iter()
+        .filter(|(key, _)| key.is_container())
+        .count();
+    let interval = match hold.lacks_permission {
+        true => REFUSED_CHECK_INTERVAL,
+        false => CHECK_INTERVAL,
+    };
+    let intervals = u32::try_from(containers.div_ceil(CHECKS_PER_INTERVAL)).unwrap_or(1);
+    set.members
+        .set_hold(key, hold, now.after(interval * intervals));
 }
 
 fn owner_in(run: &Run) -> Value {

@@ -9,25 +9,26 @@ use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::graph::member::{Member, MemberKey};
 use configurator_core::graph::observation::{Health, Presence};
 use configurator_core::graph::plan::Action;
-use configurator_core::plan::Failure;
-use configurator_core::run::RunMember;
+use configurator_core::run::{Run, RunMember};
 use futures::{StreamExt as _, stream};
 
-use super::actions::{ActionOutcome, PreparedAction};
+use super::actions::{ActionOutcome, MemberActions, PreparedAction};
+use super::context::SetContext;
+use super::drift_events::DriftEvents;
 use super::findings::{Finding, Unattended, Verdict, state_of};
 use super::live::LiveSet;
-use super::reconcile::SetRun;
-use super::registry::TakenSet;
+use super::planning::{Goal, HoldReason};
+use super::recorder::OutcomeRecorder;
+use super::registry::Sets;
 use super::states::{MemberState, State};
-use super::turn::{Goal, HoldReason};
+use super::storage::SetStorage;
+use super::subscription::watch_members;
+use super::waits::Waits;
 use super::{permissions, status};
+use crate::clock::SharedClock;
 use crate::resource::Cause;
 use crate::resource::object_set::{MemberStatus, ObjectSetStatus};
-use crate::telemetry::events::HostEvent;
 use crate::telemetry::metrics::MemberCounts;
-
-/// The number of times that one inspection starts over because members have changed meanwhile.
-const MAX_ROUNDS: usize = 8;
 
 /// The members that the host cannot read or watch.
 type Unreadable = HashMap<MemberKey, Fault>;
@@ -41,45 +42,35 @@ struct Survey {
     drifted: BTreeSet<MemberKey>,
 }
 
-impl SetRun<'_> {
-    /// Brings the status of the owner's set up to date, if the owner has a set. Writes no member.
-    ///
-    /// # Errors
-    /// Fails if the host cannot read the inventory or write the status of the set.
-    pub(crate) async fn inspect(self, why: Unattended) -> Result<(), Failure> {
-        let inspected = self.try_inspect(why).await;
-        inspected.map_err(|fault| self.failure(fault))
+/// The part of a run that compares the members with the stored status.
+pub(super) struct Inspector<'a> {
+    run: &'a Run,
+    sets: &'a Sets,
+    clock: &'a SharedClock,
+    storage: SetStorage<'a>,
+    actions: MemberActions<'a>,
+    drift: DriftEvents<'a>,
+    waits: Waits<'a>,
+    recorder: OutcomeRecorder<'a>,
+}
+
+impl<'a> Inspector<'a> {
+    pub(super) fn new(context: &SetContext<'a>) -> Self {
+        Self {
+            run: context.run,
+            sets: context.sets,
+            clock: context.clock,
+            storage: SetStorage::new(context),
+            actions: MemberActions::new(context).watching(context.sets),
+            drift: DriftEvents::new(context),
+            waits: Waits::new(context),
+            recorder: OutcomeRecorder::new(context),
+        }
     }
 
-    async fn try_inspect(self, why: Unattended) -> Result<(), Fault> {
-        let Some(owner) = self.run.members().first() else {
-            return Ok(());
-        };
-        if !self.sets.is_inspectable(&owner.key, &owner.uid).await? {
-            return Ok(());
-        }
-        for _ in 0..MAX_ROUNDS {
-            let TakenSet { live, inbox, .. } = self.sets.take(&owner.key, &owner.uid);
-            let mut set = match live {
-                Some(live) => live,
-                None => self.load(&self.owner_of(owner)).await?,
-            };
-            let redactor = set.redactor.as_ref().unwrap_or(self.redactor).clone();
-            let redacting = SetRun {
-                redactor: &redactor,
-                ..self
-            };
-            redacting.update_status(&mut set, owner, why).await?;
-            set.forget_failures();
-            if !self.sets.put(set, &inbox, self.clock.now()) {
-                break;
-            }
-        }
-        Ok(())
-    }
-
-    async fn update_status(
-        self,
+    /// Reads the members whose state is unknown, and publishes the status.
+    pub(super) async fn update_status(
+        &self,
         set: &mut LiveSet,
         owner: &RunMember,
         why: Unattended,
@@ -90,12 +81,12 @@ impl SetRun<'_> {
                 deleting: before.objects,
                 ..MemberCounts::default()
             };
-            return self.publish(set, before, counts).await;
+            return self.storage.publish(set, before, counts).await;
         }
         set.recall_expectations(self.sets.key.get().await?);
         set.retry_unserved_kinds();
         let mut unreadable = self.read_unknown(set).await?;
-        if self.end_futile_waits(set).await? {
+        if self.waits.end_futile(set).await? {
             unreadable = self.read_unknown(set).await?;
         }
         let survey = Survey::of(set, &unreadable, &before);
@@ -111,7 +102,7 @@ impl SetRun<'_> {
         if HoldReason::of(&owner.object.to_value()).is_some() {
             status::mark_suspended(&mut status);
         } else if why == Unattended::NoUpkeep {
-            self.report_drift(set, owner, survey.drifted);
+            self.drift.report_drift(set, owner, survey.drifted);
         }
         status::add_causes(&mut status, &survey.causes);
         status::complete(
@@ -129,10 +120,10 @@ impl SetRun<'_> {
             .extend(before.conditions.iter().skip(1).cloned());
         set.completed.take_if(|_| status != before);
         if set.stored.completions.is_unsaved || set.stored.receipts.is_unsaved {
-            self.save_with(set, Some(&status)).await?;
+            self.storage.save_with(set, Some(&status)).await?;
         }
         let counts = counts(status.ready, &states);
-        self.publish(set, status, counts).await?;
+        self.storage.publish(set, status, counts).await?;
         // No watch reports the end of an outage, so the caller must retry.
         unreadable
             .into_values()
@@ -141,10 +132,10 @@ impl SetRun<'_> {
     }
 
     /// Watches the members, and reads those whose state is unknown.
-    async fn read_unknown(self, set: &mut LiveSet) -> Result<Unreadable, Fault> {
+    async fn read_unknown(&self, set: &mut LiveSet) -> Result<Unreadable, Fault> {
         if !set.is_watched {
             match permissions::check_watches(self.run, &set.members, &self.sets.kinds).await {
-                Ok(()) => self.watch(set).await?,
+                Ok(()) => watch_members(self.sets, set).await?,
                 Err(fault) => {
                     return Ok(set
                         .members
@@ -164,10 +155,7 @@ impl SetRun<'_> {
                 PreparedAction::new(&Action::Observe(key.clone()), set, goal)
             }));
         let reads = stream::iter(reads).map(|read| async move {
-            (
-                read.key.clone(),
-                self.watching_actions().perform(read, async {}).await,
-            )
+            (read.key.clone(), self.actions.perform(read, async {}).await)
         });
         let mut reads = reads.buffer_unordered(self.run.configurator().concurrency);
         let mut unreadable = Unreadable::new();
@@ -177,30 +165,10 @@ impl SetRun<'_> {
                 Err(fault) | Ok((_, ActionOutcome::Rejected(fault))) => {
                     drop(unreadable.insert(key, fault))
                 }
-                Ok((_, outcome)) => self.on_action_outcome(set, &key, outcome),
+                Ok((_, outcome)) => self.recorder.record(set, &key, outcome),
             }
         }
         Ok(unreadable)
-    }
-
-    /// Publishes an Event for each member that another client changed or deleted, once per drift.
-    fn report_drift(self, set: &mut LiveSet, owner: &RunMember, drifted: BTreeSet<MemberKey>) {
-        for key in drifted.difference(&set.drifted) {
-            let found = set.members.get(key).map(|known| &known.observation.found);
-            let verb = match found {
-                Some(Presence::Present(present)) if !present.is_terminating => "changed",
-                _ => "deleted",
-            };
-            self.publisher.emit(self.redactor.pass(HostEvent {
-                action: key.to_string(),
-                ..HostEvent::warning(
-                    self.subject(owner),
-                    "Drifted",
-                    format!("{key} was {verb} externally; the host does not repair it, because the object's current phase has no upkeep handler"),
-                )
-            }));
-        }
-        set.drifted = drifted;
     }
 }
 

@@ -12,15 +12,18 @@ use configurator_core::fault::Fault;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::Presence;
 use configurator_core::request::ObjectRef;
+use configurator_core::run::Run;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::actions::object_in;
+use super::context::SetContext;
 use super::kinds::ServedKind;
 use super::live::{CompiledSet, LiveSet};
-use super::reconcile::SetRun;
+use super::registry::Sets;
 use super::requests::MemberRequests;
 use super::snapshot::ReadSource;
+use super::subscription::watch_members;
 use super::watched_kinds::WatchedKind;
 use crate::clock::SharedClock;
 use crate::objects::text;
@@ -157,11 +160,26 @@ impl MemberCache {
     }
 }
 
-impl SetRun<'_> {
+/// The view that one run has of the cached members.
+pub(super) struct CachedMembers<'a> {
+    run: &'a Run,
+    sets: &'a Sets,
+    clock: &'a SharedClock,
+}
+
+impl<'a> CachedMembers<'a> {
+    pub(super) fn new(context: &SetContext<'a>) -> Self {
+        Self {
+            run: context.run,
+            sets: context.sets,
+            clock: context.clock,
+        }
+    }
+
     /// Observes the cached members that have an entry and an unknown state. The plan reads all others from the server, so neither an
     /// absence nor a deletion rests on the cache.
-    pub(super) async fn observe_cached(
-        self,
+    pub(super) async fn observe(
+        &self,
         set: &mut LiveSet,
         cache: &MemberCache,
     ) -> Result<(), Fault> {
@@ -180,7 +198,7 @@ impl SetRun<'_> {
         if unknown.is_empty() {
             return Ok(());
         }
-        self.watch(set).await?;
+        watch_members(self.sets, set).await?;
         let kinds = BTreeSet::from_iter(
             unknown
                 .iter()
@@ -188,7 +206,7 @@ impl SetRun<'_> {
         );
         cache.wait_for(&kinds, self.clock).await;
         for (key, kind, uid) in unknown {
-            let object = self.cached(set, (&key, &kind)).as_ref().and_then(object_in);
+            let object = self.get(set, (&key, &kind)).as_ref().and_then(object_in);
             if let Some(object) = object.filter(|object| text(object, "/metadata/uid") == uid) {
                 set.observe(&key, Some(&object), ReadSource::Read, self.clock.now());
             }
@@ -198,8 +216,8 @@ impl SetRun<'_> {
     }
 
     /// Returns a cached member if the Configurator may read it, and the set has seen no newer version.
-    pub(super) fn cached(
-        self,
+    pub(super) fn get(
+        &self,
         set: &LiveSet,
         (key, kind): (&MemberKey, &ServedKind),
     ) -> Option<Document> {

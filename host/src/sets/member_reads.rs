@@ -8,13 +8,23 @@ use configurator_core::fault::Fault;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::MemberOwner;
 use configurator_core::machine::action::Role;
-use configurator_core::plan::{Failure, Plan, PlannedAction};
+use configurator_core::plan::{Plan, PlannedAction};
+use configurator_core::request::SinkName;
+use configurator_core::result::{RequestResult, ResultEntry};
 use configurator_core::rounds::member_of;
+use configurator_core::run::Run;
+use serde_json::Value;
 
-use super::actions::object_in;
+use super::actions::{MemberActions, object_in};
+use super::context::SetContext;
+use super::faults::invalid;
 use super::live::LiveSet;
-use super::reconcile::{SetRun, invalid};
+use super::member_cache::CachedMembers;
+use super::owner::inventory_owner;
+use super::registry::Sets;
 use super::requests::MemberRequests;
+use super::storage::SetStorage;
+use crate::clock::SharedClock;
 use crate::objects::text;
 
 /// A member as the inventory lists it.
@@ -26,16 +36,30 @@ struct ListedMember {
     seen: Option<u64>,
 }
 
-impl SetRun<'_> {
-    /// Returns the plan with the results of its reads of members, or `None` if it has no such read.
-    pub(crate) async fn read_members(self, plan: &Plan) -> Result<Option<Plan>, Failure> {
-        self.try_read_members(plan).await.map_err(|fault| Failure {
-            request_name: "member".to_owned(),
-            ..self.failure(fault)
-        })
+/// The reader of members on behalf of handlers.
+pub(super) struct MemberReader<'a> {
+    run: &'a Run,
+    sets: &'a Sets,
+    clock: &'a SharedClock,
+    storage: SetStorage<'a>,
+    actions: MemberActions<'a>,
+    cached: CachedMembers<'a>,
+}
+
+impl<'a> MemberReader<'a> {
+    pub(super) fn new(context: &SetContext<'a>) -> Self {
+        Self {
+            run: context.run,
+            sets: context.sets,
+            clock: context.clock,
+            storage: SetStorage::new(context),
+            actions: MemberActions::new(context),
+            cached: CachedMembers::new(context),
+        }
     }
 
-    async fn try_read_members(self, plan: &Plan) -> Result<Option<Plan>, Fault> {
+    /// Returns the plan with the results of its reads of members, or `None` if it has no such read.
+    pub(super) async fn answer(&self, plan: &Plan) -> Result<Option<Plan>, Fault> {
         let entries: HashSet<&str> = plan
             .steps
             .iter()
@@ -55,7 +79,7 @@ impl SetRun<'_> {
         let members = match self.sets.peek(&owner.uid, |set| find(set, &entries)) {
             Some(members) => members,
             None => {
-                let set = self.load(&self.owner_of(owner)).await?;
+                let set = self.storage.load(&inventory_owner(self.run, owner)).await?;
                 find(&set, &entries)
             }
         };
@@ -77,7 +101,7 @@ impl SetRun<'_> {
     }
 
     /// Returns `None` if the member is absent, or if a foreign object has its name.
-    async fn read_member(self, member: &ListedMember) -> Result<Option<Document>, Fault> {
+    async fn read_member(&self, member: &ListedMember) -> Result<Option<Document>, Fault> {
         let key = &member.key;
         if key.partition().is_some() {
             return Err(invalid(format!(
@@ -96,7 +120,7 @@ impl SetRun<'_> {
             .and_then(|cache| cache.get((key, &kind), member.seen));
         let object = match cached {
             Some(cached) => object_in(&cached),
-            None => self.actions().read((key, &kind)).await?,
+            None => self.actions.read((key, &kind)).await?,
         };
         let Some(mut object) = object.filter(|object| {
             member.uid.as_deref() == Some(text(object, "/metadata/uid"))
@@ -110,6 +134,52 @@ impl SetRun<'_> {
         Document::of(&object)
             .map(Some)
             .map_err(|error| invalid(error.to_string()))
+    }
+
+    /// Reads the members for the next handler. Omits the values of secrets.
+    pub(super) async fn results(&self, set: &LiveSet) -> Result<Vec<(String, ResultEntry)>, Fault> {
+        let actions = self.actions;
+        let Some(desired) = &set.desired else {
+            return Ok(Vec::new());
+        };
+        let mut results = Vec::new();
+        for (entry, key, kind) in desired.members() {
+            let created = self.clock.now();
+            let (sink, object) = match (key, kind) {
+                (MemberKey::Kubernetes { .. }, None) => continue,
+                (MemberKey::Kubernetes { .. }, Some(kind)) => {
+                    let object = match self.cached.get(set, (key, kind)) {
+                        Some(cached) => Some(cached.to_value()),
+                        None => actions.read((key, kind)).await?,
+                    };
+                    (SinkName::Kubernetes, object)
+                }
+                (MemberKey::Config { .. }, _) => (SinkName::Configstore, actions.value(key).await?),
+                (MemberKey::Secret { .. }, _) => {
+                    let mut secret = actions.value(key).await?;
+                    if let Some(Value::Object(fields)) = &mut secret {
+                        fields.remove("value");
+                    }
+                    (SinkName::Secretstore, secret)
+                }
+            };
+            let document = object.map(|object| Document::of(&object));
+            let document = document
+                .transpose()
+                .map_err(|error| invalid(error.to_string()))?;
+            let result = RequestResult {
+                request_name: entry.name.clone(),
+                sink,
+                is_declarative: false,
+                query_objects: document.into_iter().collect(),
+                created,
+                finished: Some(self.clock.now()),
+                error: None,
+                http_response: None,
+            };
+            results.push((entry.name.clone(), ResultEntry::One(result)));
+        }
+        Ok(results)
     }
 }
 

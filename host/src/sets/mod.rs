@@ -5,20 +5,23 @@
 //! describes one member.
 //!
 //! [`configurator_core::graph`] decides which actions may run, and this module executes them. The host reconciles a set within a run of its
-//! owner ([`reconcile`]). The run waits while members are not ready. Between runs, [`registry`] holds the sets, applies the member events
+//! owner ([`set_run`]). The run waits while members are not ready. Between runs, [`registry`] holds the sets, applies the member events
 //! from [`watches`], and reports which owners need another run. [`stores`] handles members in the config store and the secret store.
 
 mod abandonment;
 mod actions;
 mod applied;
+mod compile;
 mod containers;
 mod contents;
+mod context;
 mod corrections;
-mod deletion;
 mod digests;
 mod drift_events;
 mod dry_runs;
+mod events;
 mod expectations;
+mod faults;
 mod findings;
 mod idle;
 mod imprint;
@@ -31,20 +34,25 @@ mod member_cache;
 mod member_reads;
 mod namespaces;
 mod outcome;
+mod owner;
 mod permissions;
+mod planning;
 mod policy;
 mod pre_terminate;
 mod preview;
-mod reconcile;
+mod recorder;
 mod recreation;
 mod refusals;
 mod registry;
 mod requests;
 mod restored;
+mod set_run;
 mod snapshot;
 mod states;
 mod status;
+mod storage;
 mod stores;
+mod subscription;
 mod transient;
 mod turn;
 mod undo;
@@ -58,6 +66,7 @@ use configurator_core::desired::DesiredEntry;
 use configurator_core::projection::Projection;
 
 pub(crate) use self::containers::retained_prefix;
+pub(crate) use self::context::SetContext;
 pub(crate) use self::findings::Unattended;
 pub(crate) use self::idle::summarize;
 pub(crate) use self::inventory::{
@@ -65,8 +74,8 @@ pub(crate) use self::inventory::{
     origin_of,
 };
 pub(crate) use self::kinds::ServedKinds;
-pub(crate) use self::reconcile::SetRun;
 pub(crate) use self::registry::Sets;
+pub(crate) use self::set_run::SetRun;
 pub(crate) use self::stores::{Stores, moved_mark, poll};
 pub(crate) use self::undo::{history_name, open_history};
 pub(crate) use self::watches::{MemberEvent, MemberWatches, WatchOptions};

@@ -9,13 +9,11 @@ use configurator_core::desired::marks;
 use configurator_core::fault::Fault;
 use configurator_core::graph::plan::Action;
 use configurator_core::request::ObjectRef;
-use configurator_core::run::RunMember;
 use kube::api::{Api, ListParams};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::live::LiveSet;
 use super::pre_terminate::PreTerminate;
-use super::reconcile::SetRun;
 use super::registry::Sets;
 use crate::cluster::faults::fault_of;
 use crate::objects;
@@ -48,54 +46,20 @@ impl Sets {
         Ok(owners)
     }
 
-    fn cluster_inventories(&self) -> Api<ObjectSet> {
+    pub(super) fn cluster_inventories(&self) -> Api<ObjectSet> {
         Api::namespaced(self.kinds.client.clone(), CLUSTER_NAMESPACE)
     }
 }
 
-impl SetRun<'_> {
-    /// Returns whether the owner is a Namespace that is gone or going. The watches of its members can report that first.
-    pub(super) async fn is_namespace_ending(self, owner: &RunMember) -> Result<bool, Fault> {
-        if !self.run.configurator().has_namespace_sets() || self.journal.is_some() {
-            return Ok(false);
-        }
-        let api = objects::api_for(self.client.clone(), self.resource, "");
-        let live = objects::get_metadata(&api, &owner.key.name).await;
-        let live =
-            live.map_err(|error| fault_of(&format!("the owner {}", owner.key), false, &error))?;
-        Ok(live.is_none_or(|live| {
-            live.uid.as_ref() != Some(&owner.uid) || live.deletion_timestamp.is_some()
-        }))
+/// Drops the members that went with the Namespace. Whatever has their names now belongs to its successor.
+pub(super) fn outlive_namespace(set: &mut LiveSet, stand_in: &Value) {
+    let keys = set.members.inventory().map(|(key, _)| key);
+    let inside =
+        keys.filter(|key| key.partition().unwrap_or(key.namespace()) == set.stored.owner.name);
+    for key in Vec::from_iter(inside.cloned()) {
+        set.members.record(Action::Forget(key), String::new);
     }
-
-    /// Returns the metadata of the inventory, which takes the annotations for a Namespace that is gone.
-    pub(super) async fn stand_in(self, owner: &RunMember) -> Result<Value, Fault> {
-        let name = self.sets.inventories.name_of(&self.owner_of(owner));
-        let found = self
-            .sets
-            .cluster_inventories()
-            .get_metadata_opt(&name.name)
-            .await;
-        let found =
-            found.map_err(|error| fault_of(&format!("the ObjectSet {name}"), false, &error))?;
-        Ok(json!({"metadata": found.map(|found| found.metadata)}))
-    }
-
-    /// Drops the members that went with the Namespace. Whatever has their names now belongs to its successor.
-    pub(super) async fn outlive_namespace(
-        self,
-        set: &mut LiveSet,
-        stand_in: &Value,
-    ) -> Result<(), Fault> {
-        let keys = set.members.inventory().map(|(key, _)| key);
-        let inside =
-            keys.filter(|key| key.partition().unwrap_or(key.namespace()) == set.stored.owner.name);
-        for key in Vec::from_iter(inside.cloned()) {
-            set.members.record(Action::Forget(key), String::new);
-        }
-        if marks::is_true(stand_in, marks::SKIP_PRE_TERMINATE) {
-            set.stored.pre_terminate = PreTerminate::default();
-        }
-        self.save(set).await
+    if marks::is_true(stand_in, marks::SKIP_PRE_TERMINATE) {
+        set.stored.pre_terminate = PreTerminate::default();
     }
 }

@@ -3,6 +3,7 @@
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::desired::marks;
@@ -18,18 +19,25 @@ use configurator_core::run::Run;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::actions::MemberActions;
+use super::context::SetContext;
+use super::faults::{invalid, restart_instead_of_resend};
 use super::inventory::StoredInventory;
 use super::live::LiveSet;
-use super::reconcile::{SetRun, invalid, restart_instead_of_resend};
 use super::refusals::is_namespace_ending;
+use super::registry::Sets;
+use super::storage::SetStorage;
 use super::transient::is_transient;
+use crate::effects::dry_run::Journal;
 use crate::effects::endpoints::pacing::Admission;
-use crate::effects::executor::{IdempotencyKeys, SendContext};
+use crate::effects::executor::{Executor, IdempotencyKeys, SendContext};
 use crate::effects::readiness::ReadyWhen;
 use crate::objects::text;
 use crate::records::seal::StateKey;
 use crate::resource::object_set::SentRequest;
+use crate::shards::Permit;
 use crate::sinks::cipher::Cipher;
+use crate::sinks::response_budget::RunResponses;
 use crate::telemetry::redaction::{Reach, Redactor};
 
 /// The maximum size of one set's requests, in bytes. The host stores them in the set's `ObjectSet`.
@@ -248,13 +256,38 @@ pub(super) fn check(run: &Run, redactor: &Redactor, requests: &[Request]) -> Res
     Ok(())
 }
 
-impl SetRun<'_> {
+/// The part of a run that stores and sends the `pre-terminate` requests.
+pub(super) struct PreTerminator<'a> {
+    run: &'a Run,
+    sets: &'a Sets,
+    executor: &'a Executor,
+    responses: &'a RunResponses,
+    permit: Option<&'a Permit>,
+    redactor: &'a Arc<Redactor>,
+    yields: bool,
+    journal: Option<&'a Journal>,
+    storage: SetStorage<'a>,
+    actions: MemberActions<'a>,
+}
+
+impl<'a> PreTerminator<'a> {
+    pub(super) fn new(context: &SetContext<'a>) -> Self {
+        Self {
+            run: context.run,
+            sets: context.sets,
+            executor: context.executor,
+            responses: context.responses,
+            permit: context.permit,
+            redactor: context.redactor,
+            yields: context.yields,
+            journal: context.journal,
+            storage: SetStorage::new(context),
+            actions: MemberActions::new(context),
+        }
+    }
+
     /// Stores the `pre-terminate` requests of a set that is ready.
-    pub(super) async fn store_pre_terminate(
-        self,
-        set: &mut LiveSet,
-        requests: &[Request],
-    ) -> Result<(), Fault> {
+    pub(super) async fn store(&self, set: &mut LiveSet, requests: &[Request]) -> Result<(), Fault> {
         let StoredInventory {
             pre_terminate,
             owner,
@@ -267,13 +300,13 @@ impl SetRun<'_> {
         let origin = self.sets.inventories.origins.of(&owner.uid);
         let secrets = self.redactor.needles_in(&text_of(requests));
         pre_terminate.replace(key, &origin.uid, requests, secrets)?;
-        self.save(set).await
+        self.storage.save(set).await
     }
 
     /// Sends the requests that precede the deletion of the members. Sends each request when its dependencies are ready, and does not repeat
     /// a successful request. If a host stops before it records the success, the server may receive the request twice.
-    pub(super) async fn pre_terminate(
-        self,
+    pub(super) async fn send(
+        &self,
         set: &mut LiveSet,
         owner: &Value,
     ) -> Result<Preparation, Fault> {
@@ -297,7 +330,7 @@ impl SetRun<'_> {
             if next.is_empty() {
                 break;
             }
-            self.wait_for_permit().await;
+            self.storage.wait_for_permit().await;
             let plan = plan_of(self.run, next)?;
             let keys = self.keys(set, &plan).await?;
             let sending = SendContext {
@@ -339,7 +372,7 @@ impl SetRun<'_> {
                     set.stored.pre_terminate.sent.insert(name, sent);
                 }
             }
-            self.save(set).await?;
+            self.storage.save(set).await?;
             if has_skipped {
                 continue;
             }
@@ -360,7 +393,7 @@ impl SetRun<'_> {
 
     /// Reads an object that must become ready. If the object was deleted, the host sends its request again.
     async fn poll_readiness(
-        self,
+        &self,
         set: &mut LiveSet,
         request: &Request,
     ) -> Result<Option<Failure>, Fault> {
@@ -374,7 +407,7 @@ impl SetRun<'_> {
         };
         let authorized = self.run.authorize_member(&read, &manager(self.run));
         let operation = authorized.map_err(|denied| denied.into_fault())?;
-        let health = match self.actions().send(&request.name, &operation).await {
+        let health = match self.actions.send(&request.name, &operation).await {
             Ok(object) => health_of(request, &object.unwrap_or_default()),
             Err(fault) if fault.kind == FaultKind::ResourceNotFound => {
                 pre_terminate.sent.remove(&request.name);
@@ -400,7 +433,7 @@ impl SetRun<'_> {
     }
 
     /// Returns the idempotency keys of the HTTP requests. The keys are deterministic, so that an endpoint can recognize a repeated request.
-    async fn keys(self, set: &LiveSet, plan: &Plan) -> Result<IdempotencyKeys, Fault> {
+    async fn keys(&self, set: &LiveSet, plan: &Plan) -> Result<IdempotencyKeys, Fault> {
         let key = self.sets.key.get().await?;
         let owner = &self.sets.inventories.origins.of(&set.stored.owner.uid).uid;
         let requests = plan.steps.iter().map(|step| &step.request);

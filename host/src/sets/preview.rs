@@ -9,42 +9,61 @@ use configurator_core::graph::observation::{Health, Presence, RejectionKind};
 use configurator_core::graph::plan::Action;
 use configurator_core::request::PropagationPolicy;
 
-use super::actions::{ActionOutcome, PreparedAction, PreparedStep};
+use super::actions::{ActionOutcome, MemberActions, PreparedAction, PreparedStep};
+use super::faults::invalid;
 use super::live::LiveSet;
 use super::outcome::{AttemptEnd, outcome_and_status};
-use super::reconcile::SetRun;
+use super::planning::{Goal, HoldReason, plan_actions};
+use super::recorder::OutcomeRecorder;
 use super::snapshot::ReadSource;
 use super::states::State;
 use super::transient::is_transient;
-use super::turn::{Goal, HoldReason};
 use crate::effects::dry_run::Journal;
 use crate::effects::dry_run::change::ChangeAction;
 use crate::objects::text;
 
-impl SetRun<'_> {
-    pub(super) async fn preview_actions(
-        self,
+/// An attempt that records its actions and waits in a journal.
+pub(super) struct PreviewAttempt<'a> {
+    journal: &'a Journal,
+    actions: &'a MemberActions<'a>,
+    recorder: &'a OutcomeRecorder<'a>,
+}
+
+impl<'a> PreviewAttempt<'a> {
+    pub(super) fn new(
+        journal: &'a Journal,
+        actions: &'a MemberActions<'a>,
+        recorder: &'a OutcomeRecorder<'a>,
+    ) -> Self {
+        Self {
+            journal,
+            actions,
+            recorder,
+        }
+    }
+
+    pub(super) async fn execute(
+        &self,
         set: &mut LiveSet,
         goal: Goal<'_>,
         hold: Option<HoldReason>,
-        journal: &Journal,
     ) -> Result<AttemptEnd, Fault> {
         if hold.is_some() {
-            journal.note("the set is suspended, so no member changes");
+            self.journal
+                .note("the set is suspended, so no member changes");
             return Ok(AttemptEnd::Waiting(None));
         }
         let mut written = HashSet::new();
         loop {
-            let planned = self.plan(set, goal, usize::MAX);
-            if planned.actions.is_empty() && !end_waits(set, &written, journal) {
+            let planned = plan_actions(set, goal, usize::MAX, self.actions.clock.now());
+            if planned.actions.is_empty() && !end_waits(set, &written, self.journal) {
                 let (outcome, status) = outcome_and_status(&planned.state, &set.members);
                 if let AttemptEnd::Waiting(_) = outcome {
                     if State::of(&status) == Some(State::Unconfirmed) {
-                        return Ok(AttemptEnd::Failed(super::reconcile::invalid(
-                            status.waiting_for,
-                        )));
+                        return Ok(AttemptEnd::Failed(invalid(status.waiting_for)));
                     }
-                    journal.note(format!("the set stops here: {}", status.waiting_for));
+                    self.journal
+                        .note(format!("the set stops here: {}", status.waiting_for));
                 }
                 return Ok(outcome);
             }
@@ -59,8 +78,8 @@ impl SetRun<'_> {
                         written.insert(prepared.key.clone());
                     }
                     let reason = reason_for(&prepared, set, goal);
-                    journal
-                        .with_reason(reason, self.preview_action(set, prepared, journal))
+                    self.journal
+                        .with_reason(reason, self.perform(set, prepared))
                         .await?;
                 }
             }
@@ -69,17 +88,12 @@ impl SetRun<'_> {
         }
     }
 
-    async fn preview_action(
-        self,
-        set: &mut LiveSet,
-        prepared: PreparedAction,
-        journal: &Journal,
-    ) -> Result<(), Fault> {
+    async fn perform(&self, set: &mut LiveSet, prepared: PreparedAction) -> Result<(), Fault> {
         let (key, outcome) = match prepared.step {
             // A release removes a member from the set without deleting it. Its second write is valid only after the server has stored the
             // first write.
             PreparedStep::Release => {
-                journal.record(
+                self.journal.record(
                     ChangeAction::Release,
                     prepared.key.to_string(),
                     Vec::new(),
@@ -90,7 +104,7 @@ impl SetRun<'_> {
                     ActionOutcome::Observed(None, ReadSource::Read),
                 )
             }
-            _ => self.actions().perform(prepared, async {}).await?,
+            _ => self.actions.perform(prepared, async {}).await?,
         };
         let written = match &outcome {
             ActionOutcome::Created(response) => Some(&response.to_value()),
@@ -100,10 +114,10 @@ impl SetRun<'_> {
         if let Some(object) = written
             && text(object, "/kind") == "CustomResourceDefinition"
         {
-            self.sets.kinds.assume_served(object);
+            self.actions.kinds.assume_served(object);
             set.retry_unserved_kinds();
         }
-        self.on_action_outcome(set, &key, outcome);
+        self.recorder.record(set, &key, outcome);
         // A preview reports the first refusal instead of retrying.
         if set.members.hold(&key).is_none()
             && let Some(rejection) = &mut set.members.get_mut(&key).observation.rejection

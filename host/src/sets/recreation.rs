@@ -14,8 +14,8 @@ use serde::Deserialize as _;
 use serde_json::{Value, json};
 
 use super::actions::{Entry, MemberActions};
+use super::faults::invalid;
 use super::kinds::ServedKind;
-use super::reconcile::invalid;
 use super::refusals::{has_several_causes, rehearsal};
 use super::requests::{Target, document};
 use super::updates::Update;

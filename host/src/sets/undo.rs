@@ -4,7 +4,9 @@
 //! describes one member. An *undo* restores an earlier revision from the history.
 
 use std::io;
+use std::sync::Arc;
 
+use configurator_background::work::Background;
 use configurator_core::configurator::Configurator;
 use configurator_core::desired::history::{History, ReturnedSet, Undo, UndoOptions};
 use configurator_core::desired::{DesiredSet, marks};
@@ -18,13 +20,17 @@ use flate2::Compression;
 use flate2::bufread::{GzDecoder, GzEncoder};
 use serde_json::{Value, json};
 
+use super::context::SetContext;
+use super::faults::invalid;
 use super::live::LiveSet;
-use super::reconcile::{SetRun, invalid};
 use super::registry::Sets;
 use super::status::Revisions;
+use super::storage::SetStorage;
+use crate::effects::dry_run::Journal;
 use crate::records::seal::StateKey;
 use crate::sinks::cipher::Cipher;
 use crate::sinks::secretstore::Secret;
+use crate::telemetry::redaction::Redactor;
 
 /// The bytes of a history that fit into a secret once they are sealed, with room for a hold. Only a larger history is compressed, because
 /// earlier releases read only JSON.
@@ -137,23 +143,45 @@ impl Sets {
     }
 }
 
-impl SetRun<'_> {
+/// The access of one run to the histories of sets.
+pub(super) struct Histories<'a> {
+    run: &'a Run,
+    sets: &'a Sets,
+    background: &'a Background,
+    redactor: &'a Arc<Redactor>,
+    journal: Option<&'a Journal>,
+    storage: SetStorage<'a>,
+}
+
+impl<'a> Histories<'a> {
+    pub(super) fn new(context: &SetContext<'a>) -> Self {
+        Self {
+            run: context.run,
+            sets: context.sets,
+            background: context.background,
+            redactor: context.redactor,
+            journal: context.journal,
+            storage: SetStorage::new(context),
+        }
+    }
+
     /// Updates the history before any member changes. Deletes it if undo is disabled.
-    pub(super) async fn advance_history(
-        self,
+    pub(super) async fn advance(
+        &self,
         set: &mut LiveSet,
         owner: &Value,
         request: &SetRequest,
+        is_new: bool,
     ) -> Result<Option<StoredHistory>, Fault> {
         let configurator = self.run.configurator();
         let options = configurator.undo();
         // Set the flag before the history exists and clear it after the history is gone, so that a deletion never misses a history.
         if set.stored.has_history != options.is_some() {
             if options.is_none() {
-                self.delete_history(&set.stored.owner.uid).await?;
+                self.delete(&set.stored.owner.uid).await?;
             }
             set.stored.has_history = options.is_some();
-            self.save(set).await?;
+            self.storage.save(set).await?;
         }
         let Some(options) = options else {
             return Ok(None);
@@ -161,7 +189,7 @@ impl SetRun<'_> {
         let uid = &set.stored.owner.uid;
         let mut stored = self.sets.empty_history(configurator, uid);
         // The first revision creates the history. If one exists after all, the conflict repeats the attempt without `is_new`.
-        if !self.is_new || request.is_partial || !self.sets.stores.seems_absent(&stored.name) {
+        if !is_new || request.is_partial || !self.sets.stores.seems_absent(&stored.name) {
             stored = self.sets.history(configurator, uid).await?;
         }
         let requests = self
@@ -196,7 +224,7 @@ impl SetRun<'_> {
 
     /// Advances the history, and writes it if it has changed. Lowers the size limit until the result fits into a secret.
     async fn store_advanced(
-        self,
+        &self,
         stored: &mut StoredHistory,
         returned: ReturnedSet<'_>,
         mut options: UndoOptions,
@@ -207,18 +235,18 @@ impl SetRun<'_> {
             if history == stored.history {
                 return Ok(());
             }
-            let (bytes, json_size) = self.encode_history(&history).await?;
+            let (bytes, json_size) = self.encode(&history).await?;
             if bytes.len() <= MAX_STORED || options.max_bytes <= MAX_STORED {
                 stored.history = history;
-                return self.write_history(stored, &bytes).await;
+                return self.write(stored, &bytes).await;
             }
             options.max_bytes = options.max_bytes.min(json_size) / 4 * 3;
         }
     }
 
     /// Edits the history, and writes it if it has changed.
-    pub(super) async fn update_history(
-        self,
+    pub(super) async fn update(
+        &self,
         stored: &mut StoredHistory,
         edit: impl FnOnce(&mut History),
     ) -> Result<(), Fault> {
@@ -227,12 +255,12 @@ impl SetRun<'_> {
         if stored.history == before {
             return Ok(());
         }
-        let (bytes, _) = self.encode_history(&stored.history).await?;
-        self.write_history(stored, &bytes).await
+        let (bytes, _) = self.encode(&stored.history).await?;
+        self.write(stored, &bytes).await
     }
 
     /// Returns the bytes to store, and the size of the JSON.
-    async fn encode_history(self, history: &History) -> Result<(Vec<u8>, usize), Fault> {
+    async fn encode(&self, history: &History) -> Result<(Vec<u8>, usize), Fault> {
         let json = serde_json::to_vec(history).map_err(|error| invalid(error.to_string()))?;
         let size = json.len();
         if size <= MAX_STORED {
@@ -247,7 +275,7 @@ impl SetRun<'_> {
         }
     }
 
-    async fn write_history(self, stored: &mut StoredHistory, bytes: &[u8]) -> Result<(), Fault> {
+    async fn write(&self, stored: &mut StoredHistory, bytes: &[u8]) -> Result<(), Fault> {
         let sealed = self
             .sets
             .history_cipher()
@@ -255,7 +283,7 @@ impl SetRun<'_> {
             .seal(&stored.purpose, bytes)
             .map_err(invalid)?;
         let value = Document::of(&sealed).map_err(|error| invalid(error.to_string()))?;
-        self.wait_for_permit().await;
+        self.storage.wait_for_permit().await;
         let (secret, _) = self
             .sets
             .stores
@@ -266,8 +294,8 @@ impl SetRun<'_> {
         Ok(())
     }
 
-    pub(super) async fn delete_history(self, owner: &str) -> Result<(), Fault> {
-        self.wait_for_permit().await;
+    pub(super) async fn delete(&self, owner: &str) -> Result<(), Fault> {
+        self.storage.wait_for_permit().await;
         let name = self.sets.secret_name(self.run.configurator(), owner);
         self.sets.stores.secrets.delete(&name).await.map(drop)
     }

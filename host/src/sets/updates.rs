@@ -13,8 +13,8 @@ use serde_json::{Value, json};
 
 use super::actions::{ActionOutcome, Entry, MemberActions, PreparedAction, object_in};
 use super::applied::desired_object;
+use super::faults::invalid;
 use super::kinds::ServedKind;
-use super::reconcile::invalid;
 use super::refusals::Refusal;
 use super::requests::{MemberRequests, Target, document};
 use super::snapshot::ReadSource;

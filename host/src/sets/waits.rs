@@ -7,13 +7,16 @@ use configurator_core::fault::Fault;
 use configurator_core::graph::health::STATUS_GRACE;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{Health, Presence};
+use configurator_core::run::Run;
 use configurator_core::time::Timestamp;
 use k8s_openapi::api::storage::v1::StorageClass;
+use kube::Client;
 use kube::core::ApiResource;
 use serde_json::Value;
 
+use super::context::SetContext;
 use super::live::LiveSet;
-use super::reconcile::SetRun;
+use crate::clock::SharedClock;
 use crate::cluster::faults::fault_of;
 use crate::objects::{self, text};
 
@@ -52,9 +55,24 @@ fn waiting(set: &LiveSet) -> impl Iterator<Item = (&MemberKey, Option<Wait>, Tim
     })
 }
 
-impl SetRun<'_> {
+/// The rules that end a wait without an event of the member.
+pub(super) struct Waits<'a> {
+    run: &'a Run,
+    clock: &'a SharedClock,
+    host_client: &'a Client,
+}
+
+impl<'a> Waits<'a> {
+    pub(super) fn new(context: &SetContext<'a>) -> Self {
+        Self {
+            run: context.run,
+            clock: context.clock,
+            host_client: &context.sets.kinds.client,
+        }
+    }
+
     /// Has the host read the members again whose wait is over. Returns whether there are any.
-    pub(super) async fn end_futile_waits(self, set: &mut LiveSet) -> Result<bool, Fault> {
+    pub(super) async fn end_futile(&self, set: &mut LiveSet) -> Result<bool, Fault> {
         let class_of = |key: &MemberKey| set.seen.get(key)?.unused_class.clone();
         let classes = BTreeSet::from_iter(waiting(set).filter_map(|(key, ..)| class_of(key)));
         let mut delayed = BTreeSet::new();
@@ -83,21 +101,21 @@ impl SetRun<'_> {
     }
 
     /// Returns the time at which the next wait is over.
-    pub(super) fn next_end_of_wait(self, set: &LiveSet) -> Option<Timestamp> {
+    pub(super) fn next_end(&self, set: &LiveSet) -> Option<Timestamp> {
         waiting(set)
             .filter_map(|(_, reason, since)| self.end_of_grace(reason, since))
             .min()
     }
 
-    fn end_of_grace(self, reason: Option<Wait>, since: Timestamp) -> Option<Timestamp> {
+    fn end_of_grace(&self, reason: Option<Wait>, since: Timestamp) -> Option<Timestamp> {
         (reason == Some(Wait::NewerStatus) && self.run.configurator().retry.recovers)
             .then(|| since.after(STATUS_GRACE))
     }
 
     /// Returns whether a StorageClass binds a claim only when a Pod uses it. Returns false if the host may not read the class.
-    async fn waits_for_consumer(self, class: &str) -> Result<bool, Fault> {
+    async fn waits_for_consumer(&self, class: &str) -> Result<bool, Fault> {
         let api = objects::api_for(
-            self.sets.kinds.client.clone(),
+            self.host_client.clone(),
             &ApiResource::erase::<StorageClass>(&()),
             "",
         );

@@ -234,11 +234,11 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/src/sets/inspection.rs
             host/src/sets/permissions.rs
             host/src/sets/pre_terminate.rs
-            host/src/sets/reconcile.rs
+            host/src/sets/recorder.rs
+            host/src/sets/set_run/reconcile.rs
             host/src/sets/stores/actions.rs
             host/src/sets/stores/mod.rs
             host/src/sets/stores/poll.rs
-            host/src/sets/turn.rs
             host/src/store_restore/state_key.rs
             host/src/telemetry/cause.rs
             host/src/tenancy/permissions.rs

@@ -19,7 +19,7 @@ use crate::records::ledger::Ledger;
 use crate::records::random_keys::{FreshKeys, RandomKeys};
 use crate::rollout::Rollout;
 use crate::run::turn::MachineContext;
-use crate::sets::{SetRun, Sets};
+use crate::sets::{SetContext, SetRun, Sets};
 use crate::shards::Permit;
 use crate::sinks::response_budget::{ResponseBudget, RunResponses};
 use crate::telemetry::events::Publisher;
@@ -104,7 +104,7 @@ impl RunContext {
         permit: Option<&'a Permit>,
         redactor: &'a Arc<Redactor>,
     ) -> Option<SetRun<'a>> {
-        Some(SetRun {
+        Some(SetRun::new(SetContext {
             run,
             sets: self.sets.as_deref()?,
             background: &self.background,
@@ -119,8 +119,7 @@ impl RunContext {
             client: &self.client,
             resource: &self.resource,
             is_canary: self.rollout.is_canary(run.module()),
-            is_new: false,
             journal: None,
-        })
+        }))
     }
 }

@@ -10,18 +10,20 @@ use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::run::{RunMember, SetOutcome};
 use serde_json::Value;
 
-use super::abandonment;
-use super::live::LiveSet;
-use super::outcome::AttemptEnd;
-use super::policy::policy_of;
-use super::pre_terminate::{POLL_INTERVAL, Preparation};
-use super::reconcile::{SetRun, failed};
-use super::registry::{Inbox, TakenSet};
-use super::states::State;
-use super::turn::{Goal, HoldReason};
-use crate::cluster::faults::fault_of;
-use crate::objects;
-use crate::shards::Permit;
+use super::SetRun;
+use crate::sets::abandonment::{self, Abandonment};
+use crate::sets::context::SetContext;
+use crate::sets::faults::failed;
+use crate::sets::live::LiveSet;
+use crate::sets::namespaces::outlive_namespace;
+use crate::sets::outcome::AttemptEnd;
+use crate::sets::owner::inventory_owner;
+use crate::sets::planning::{Goal, HoldReason};
+use crate::sets::policy::policy_of;
+use crate::sets::pre_terminate::{POLL_INTERVAL, PreTerminate, PreTerminator, Preparation};
+use crate::sets::registry::{Inbox, TakenSet};
+use crate::sets::states::State;
+use crate::sets::turn::Attempt;
 use crate::telemetry::events::HostEvent;
 
 /// The interval at which the host retries the cleanup after a Namespace that is gone.
@@ -30,27 +32,24 @@ const CLEANUP_INTERVAL: Duration = Duration::from_secs(20);
 impl SetRun<'_> {
     /// Deletes the members of a deleted owner until no more progress is possible for now. Keeps the members of an owner that still exists,
     /// unless its Configurator is being deleted.
-    pub(crate) async fn delete_members(self) -> SetOutcome {
-        let Some(owner) = self.run.members().first() else {
+    pub(crate) async fn delete_members(&self) -> SetOutcome {
+        let Some(owner) = self.context.run.members().first() else {
             return SetOutcome::Ready(Vec::new());
         };
         self.outcome(self.try_delete_members(owner).await)
     }
 
-    async fn try_delete_members(self, member: &RunMember) -> Result<SetOutcome, Fault> {
-        let api = objects::api_for(self.client.clone(), self.resource, &member.key.namespace);
-        let live = objects::get_json::<kube::api::DynamicObject>(&api, &member.key.name).await;
-        let description = format!("the owner {}", member.key);
-        let live = live.map_err(|error| fault_of(&description, false, &error))?;
-        let live = live.filter(|live| live.metadata.uid.as_deref() == Some(&member.uid));
-        let teardown = self.run.configurator().teardown();
+    async fn try_delete_members(&self, member: &RunMember) -> Result<SetOutcome, Fault> {
+        let SetContext { run, sets, .. } = self.context;
+        let live = self.owners.get(member).await?;
+        let teardown = run.configurator().teardown();
         let is_alive = live
             .as_ref()
             .is_some_and(|live| live.metadata.deletion_timestamp.is_none());
         // A preview may assume the deletion of an owner that still exists.
-        if is_alive && teardown.is_none() && self.journal.is_none() {
+        if is_alive && teardown.is_none() && self.context.journal.is_none() {
             // The owner still exists, but the Configurator no longer selects it.
-            self.sets.forget(&member.uid);
+            sets.forget(&member.uid);
             return Ok(SetOutcome::Ready(Vec::new()));
         }
         if !is_alive
@@ -60,19 +59,19 @@ impl SetRun<'_> {
                 .flatten()
                 .any(|name| name == crate::watching::watched::ORPHAN)
         {
-            self.sets.set_orphaning(&member.uid, true);
+            sets.set_orphaning(&member.uid, true);
         }
         if live.is_none()
-            && self.journal.is_none()
-            && !self.sets.has_inventory(&member.key, &member.uid).await?
+            && self.context.journal.is_none()
+            && !sets.has_inventory(&member.key, &member.uid).await?
         {
             // The owner had no set, or someone has released both.
             self.discard_remains(member).await?;
             return Ok(SetOutcome::Ready(Vec::new()));
         }
-        let is_namespace = self.run.configurator().has_namespace_sets();
+        let is_namespace = run.configurator().has_namespace_sets();
         let stand_in = match is_namespace && live.is_none() {
-            true => Some(self.stand_in(member).await?),
+            true => Some(self.owners.stand_in(member).await?),
             false => None,
         };
         // If the owner no longer exists, use its last observed state.
@@ -83,38 +82,42 @@ impl SetRun<'_> {
             .chain([&object])
             .find_map(abandonment::reason_of)
         {
-            self.abandon(member, &reason).await?;
-            return Ok(SetOutcome::Ready(Vec::new()));
-        }
-        if is_alive && teardown.is_some_and(|teardown| teardown.keeps_members) {
-            self.abandon(member, "its Configurator is being deleted")
+            Abandonment::new(&self.context)
+                .abandon(member, &reason)
                 .await?;
             return Ok(SetOutcome::Ready(Vec::new()));
         }
-        let owner = self.owner_of(member);
-        let TakenSet { live, inbox, .. } = self.sets.take(&member.key, &member.uid);
+        if is_alive && teardown.is_some_and(|teardown| teardown.keeps_members) {
+            Abandonment::new(&self.context)
+                .abandon(member, "its Configurator is being deleted")
+                .await?;
+            return Ok(SetOutcome::Ready(Vec::new()));
+        }
+        let owner = inventory_owner(run, member);
+        let TakenSet { live, inbox, .. } = sets.take(&member.key, &member.uid);
         let mut set = match live {
             Some(live) => live,
-            None => self.load(&owner).await?,
+            None => self.storage.load(&owner).await?,
         };
         set.start_termination();
         set.retry_unserved_kinds();
-        if self.sets.is_orphaning(&member.uid) && set.stored.exists() {
+        if sets.is_orphaning(&member.uid) && set.stored.exists() {
             // Save the decision first, because the next host could not make it.
             set.members.retain_all();
-            set.stored.pre_terminate = super::pre_terminate::PreTerminate::default();
-            self.save(&mut set).await?;
+            set.stored.pre_terminate = PreTerminate::default();
+            self.storage.save(&mut set).await?;
         }
         let policy = policy_of(&set.stored.termination_policy, &object);
         let Some(stand_in) = stand_in else {
             return self.terminate(member, (set, &inbox), &object, policy).await;
         };
-        self.outlive_namespace(&mut set, &stand_in).await?;
+        outlive_namespace(&mut set, &stand_in);
+        self.storage.save(&mut set).await?;
         let was_suspended = HoldReason::of(&object).is_some()
             || set.stored.status().and_then(State::of) == Some(State::Suspended);
         if was_suspended || policy == TerminationPolicy::DoNotTerminate {
             // Nobody can lift these protections any more.
-            self.abandon(
+            Abandonment::new(&self.context).abandon(
                 member,
                 "its Namespace is gone, and the set was suspended or had the policy DoNotTerminate",
             )
@@ -122,15 +125,15 @@ impl SetRun<'_> {
             return Ok(SetOutcome::Ready(Vec::new()));
         }
         // Wait instead of failing. The queue gives up a failed cleanup when a new Namespace takes the name.
-        let retry_at = self.clock.now().after(CLEANUP_INTERVAL);
+        let retry_at = self.context.clock.now().after(CLEANUP_INTERVAL);
         Ok(
             match self
                 .terminate(member, (set, &inbox), &object, policy)
                 .await?
             {
                 SetOutcome::Failed(failure) => {
-                    let name = self.sets.inventories.name_of(&owner);
-                    self.actions().warn("CleanupFailed", format!("the Namespace is gone, so annotate the ObjectSet {name} to skip `pre-terminate` or to abandon the set; the host retries: {}", failure.fault));
+                    let name = sets.inventories.name_of(&owner);
+                    self.events.warn("CleanupFailed", format!("the Namespace is gone, so annotate the ObjectSet {name} to skip `pre-terminate` or to abandon the set; the host retries: {}", failure.fault));
                     SetOutcome::Waiting {
                         wake_at: Some(retry_at),
                     }
@@ -144,21 +147,17 @@ impl SetRun<'_> {
     }
 
     /// Removes what the host still keeps for a deleted owner that has no inventory.
-    pub(crate) async fn discard_remains(self, member: &RunMember) -> Result<(), Fault> {
-        if self.run.configurator().undo().is_some() {
-            self.delete_history(&member.uid).await?;
+    pub(crate) async fn discard_remains(&self, member: &RunMember) -> Result<(), Fault> {
+        let run = self.context.run;
+        if run.configurator().undo().is_some() {
+            self.histories.delete(&member.uid).await?;
         }
-        self.sets
-            .inventories
-            .discard(&self.owner_of(member), Permit::fences_of(self.permit))
-            .await?;
-        self.sets.forget(&member.uid);
-        Ok(())
+        self.storage.discard(&inventory_owner(run, member)).await
     }
 
     /// Sends the requests of `pre-terminate`, and deletes the members and then the inventory.
     async fn terminate(
-        self,
+        &self,
         member: &RunMember,
         (mut set, inbox): (Box<LiveSet>, &Inbox),
         object: &Value,
@@ -169,25 +168,31 @@ impl SetRun<'_> {
         let preparation = match hold.is_some() || policy == TerminationPolicy::DoNotTerminate {
             true => Preparation::Done,
             false => {
-                let (mut redactor, secrets) =
-                    (self.redactor.clone(), &set.stored.pre_terminate.secrets);
+                let (mut redactor, secrets) = (
+                    self.context.redactor.clone(),
+                    &set.stored.pre_terminate.secrets,
+                );
                 Arc::make_mut(&mut redactor).learn_needles(secrets.iter());
-                if let Some(journal) = self.journal {
+                if let Some(journal) = self.context.journal {
                     journal.learn(|redactor| redactor.learn_needles(secrets.iter()));
                 }
-                let redacting = SetRun {
+                let redacting = SetContext {
                     redactor: &redactor,
-                    ..self
+                    ..self.context
                 };
-                redacting.pre_terminate(&mut set, object).await?
+                PreTerminator::new(&redacting)
+                    .send(&mut set, object)
+                    .await?
             }
         };
         let goal = Goal::Empty(policy, preparation.reason());
-        let mut outcome = self.execute_actions(&mut set, inbox, goal, hold).await?;
+        let mut outcome = Attempt::new(&self.context)
+            .execute(&mut set, inbox, goal, hold)
+            .await?;
         match preparation {
             Preparation::Done => {}
             Preparation::Waiting(_) => {
-                outcome = AttemptEnd::Waiting(Some(self.clock.now().after(POLL_INTERVAL)))
+                outcome = AttemptEnd::Waiting(Some(self.context.clock.now().after(POLL_INTERVAL)))
             }
             Preparation::Failed(failure) => {
                 self.put(set, inbox, outcome);
@@ -196,14 +201,14 @@ impl SetRun<'_> {
         }
         if policy == TerminationPolicy::DoNotTerminate
             && !set.members.is_empty()
-            && !self.run.configurator().has_namespace_sets()
+            && !self.context.run.configurator().has_namespace_sets()
         {
-            self.publisher.emit(self.redactor.pass(HostEvent::warning(
-                self.subject(member),
+            self.events.emit(HostEvent::warning(
+                self.events.subject(member),
                 "SetKept",
                 "the object is being deleted, but its termination policy is DoNotTerminate. The object and its members remain. \
                  To delete them, change the policy".to_owned(),
-            )));
+            ));
         }
         if let AttemptEnd::Complete = outcome {
             // Some requests wait until the members are gone.
@@ -211,15 +216,10 @@ impl SetRun<'_> {
                 return Box::pin(self.terminate(member, (set, inbox), object, policy)).await;
             }
             if set.stored.has_history {
-                self.delete_history(&member.uid).await?;
+                self.histories.delete(&member.uid).await?;
             }
-            self.wait_for_permit().await;
-            let fences = Permit::fences_of(self.permit);
-            self.sets
-                .inventories
-                .delete(&mut set.stored, fences)
-                .await?;
-            self.sets.forget(&member.uid);
+            self.storage.delete(&mut set).await?;
+            self.context.sets.forget(&member.uid);
             return Ok(SetOutcome::Ready(Vec::new()));
         }
         Ok(match self.put(set, inbox, outcome) {

@@ -1,0 +1,168 @@
+//! Records the outcomes of actions in a set.
+
+use std::sync::Arc;
+
+use configurator_core::backoff::mix;
+use configurator_core::fault::{Fault, FaultKind, Reaction};
+use configurator_core::graph::entry::OnImmutable;
+use configurator_core::graph::member::MemberKey;
+use configurator_core::graph::observation::{Rejection, RejectionKind};
+use configurator_core::plan::Failure;
+use configurator_core::retry::{self, Decision};
+use configurator_core::run::Run;
+use configurator_core::time::Timestamp;
+
+use super::actions::{ActionOutcome, object_in};
+use super::containers::{hold_container, keep_container};
+use super::context::SetContext;
+use super::drift_events::DriftEvents;
+use super::events::SetEvents;
+use super::live::LiveSet;
+use super::refusals::Refusal;
+use super::snapshot::ReadSource;
+use crate::clock::SharedClock;
+use crate::telemetry::cause::canary::is_conclusive;
+use crate::telemetry::redaction::Redactor;
+
+/// The recorder of what actions found or did. It also decides on their retries.
+pub(super) struct OutcomeRecorder<'a> {
+    run: &'a Run,
+    clock: &'a SharedClock,
+    redactor: &'a Arc<Redactor>,
+    is_canary: bool,
+    events: SetEvents<'a>,
+    drift: DriftEvents<'a>,
+}
+
+impl<'a> OutcomeRecorder<'a> {
+    pub(super) fn new(context: &SetContext<'a>) -> Self {
+        Self {
+            run: context.run,
+            clock: context.clock,
+            redactor: context.redactor,
+            is_canary: context.is_canary,
+            events: SetEvents::new(context),
+            drift: DriftEvents::new(context),
+        }
+    }
+
+    pub(super) fn record(&self, set: &mut LiveSet, key: &MemberKey, outcome: ActionOutcome) {
+        let now = self.clock.now();
+        let rejection = match outcome {
+            ActionOutcome::Observed(object, source) => {
+                set.observe(key, object.as_deref(), source, now);
+                None
+            }
+            ActionOutcome::Created(response) => {
+                match object_in(&response) {
+                    Some(object) => drop(set.observe(key, Some(&object), ReadSource::Write, now)),
+                    None => set.invalidate(key),
+                }
+                None
+            }
+            ActionOutcome::Repaired(object, message) => {
+                set.observe(key, Some(&object), ReadSource::Write, now);
+                let starts_contention = set.record_correction(key, now);
+                self.drift
+                    .report_repair(set, key, message.as_deref(), starts_contention);
+                None
+            }
+            ActionOutcome::Unrepaired(object, fields) => {
+                set.observe(key, Some(&object), ReadSource::Write, now);
+                self.drift.report_unrepaired(key, &fields);
+                None
+            }
+            ActionOutcome::NoKind => {
+                set.mark_kind_unserved(key);
+                None
+            }
+            ActionOutcome::NoVersion => {
+                set.mark_kind_unserved(key);
+                set.invalidate(key);
+                None
+            }
+            ActionOutcome::Kept(reason) => {
+                keep_container(set, key);
+                return self.events.warn("ContainerKept", reason);
+            }
+            ActionOutcome::Held(hold) => return hold_container(set, key, hold, self.clock.now()),
+            ActionOutcome::Replaceable(fault, template) => {
+                set.edit_receipt(key, |receipt| receipt.template = template);
+                Some(fault)
+            }
+            ActionOutcome::Rejected(fault) => Some(fault),
+        };
+        let is_rejected = rejection.is_some();
+        // The member may need a watch of another version.
+        set.is_watched &= rejection
+            .as_ref()
+            .is_none_or(|fault| fault.status != Some(404));
+        let rejection = rejection.map(|fault| self.rejection(set, key, fault, now));
+        if !is_rejected {
+            set.attempts.remove(key);
+            set.causes.remove(key);
+        }
+        set.end_action(key, rejection);
+    }
+
+    /// Decides whether to retry an action that the server rejected.
+    fn rejection(
+        &self,
+        set: &mut LiveSet,
+        key: &MemberKey,
+        fault: Fault,
+        now: Timestamp,
+    ) -> Rejection {
+        set.causes
+            .insert(key.clone(), crate::telemetry::cause::of_fault(&fault));
+        let attempts = set.attempts.entry(key.clone()).or_default();
+        let refusal = Refusal::of(&fault);
+        let is_member = set
+            .members
+            .get(key)
+            .and_then(|known| known.member.as_ref())
+            .is_some_and(|member| member.uid.is_some());
+        // Waiting does not resolve a conflict with another field manager.
+        let is_conflict = fault.kind == FaultKind::ResourceConflict;
+        let mut failure = Failure::of_request(key.to_string(), fault);
+        if is_conflict {
+            failure.reaction = Reaction::Fail;
+        }
+        let jitter = mix(u64::from(attempts.failures) ^ now.as_millis().unsigned_abs());
+        let policy = &self.run.configurator().retry;
+        let verdict = retry::decide(failure, *attempts, policy, jitter);
+        *attempts = verdict.attempts;
+        // The host recreates a member only after the promotion.
+        let awaits_recreation = refusal == Refusal::Immutable
+            && set
+                .desired
+                .as_ref()
+                .and_then(|desired| desired.entry_of(key))
+                .is_some_and(|(entry, _)| entry.on_immutable == OnImmutable::Recreate);
+        set.has_faulty_entry |= !awaits_recreation && is_conclusive(&verdict.failure);
+        if awaits_recreation && self.is_canary {
+            // A retrying member would delay the promotion that it waits for.
+            set.attempts.remove(key);
+        }
+        let module = self
+            .run
+            .module()
+            .get::<configurator_guest::module::Module>();
+        let is_chart = module.is_some_and(|module| module.chart().is_some());
+        Rejection {
+            kind: match verdict.decision {
+                _ if refusal == Refusal::Immutable => RejectionKind::Immutable,
+                Decision::Resend { after }
+                | Decision::Restart { after }
+                | Decision::Park { after } => RejectionKind::RetryAt(now.after(after)),
+                Decision::Fail => RejectionKind::Permanent,
+            },
+            message: refusal.explain(
+                key,
+                &self.redactor.redact(&verdict.failure.fault.message),
+                is_member,
+                is_chart,
+            ),
+        }
+    }
+}

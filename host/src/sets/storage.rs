@@ -1,0 +1,119 @@
+//! Reads and writes the inventory and the status of a set during a run.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use configurator_core::fault::Fault;
+use configurator_core::graph::member::Inventory;
+use configurator_core::graph::members::Members;
+
+use super::context::SetContext;
+use super::inventory::StoredInventory;
+use super::live::LiveSet;
+use super::registry::Sets;
+use super::status;
+use crate::resource::object_set::{ObjectSetStatus, SetOwner};
+use crate::shards::Permit;
+use crate::telemetry::metrics::MemberCounts;
+use crate::telemetry::redaction::Redactor;
+
+/// The access of one run to stored sets. It applies the shard permit, and redacts statuses.
+pub(super) struct SetStorage<'a> {
+    sets: &'a Sets,
+    permit: Option<&'a Permit>,
+    redactor: &'a Arc<Redactor>,
+    is_preview: bool,
+}
+
+impl<'a> SetStorage<'a> {
+    pub(super) fn new(context: &SetContext<'a>) -> Self {
+        Self {
+            sets: context.sets,
+            permit: context.permit,
+            redactor: context.redactor,
+            is_preview: context.journal.is_some(),
+        }
+    }
+
+    pub(super) async fn load(&self, owner: &SetOwner) -> Result<Box<LiveSet>, Fault> {
+        let (stored, inventory) = self
+            .sets
+            .inventories
+            .load(owner, Permit::fences_of(self.permit))
+            .await?;
+        Ok(self.subscribed(stored, inventory))
+    }
+
+    /// Returns a set without members, whose first save creates its inventory.
+    pub(super) fn unsaved(&self, owner: &SetOwner) -> Box<LiveSet> {
+        self.subscribed(self.sets.inventories.unsaved(owner), Inventory::new())
+    }
+
+    /// Returns the set with this inventory, subscribed to the events of its members.
+    fn subscribed(&self, stored: StoredInventory, inventory: Inventory) -> Box<LiveSet> {
+        let members = Members::new(inventory, HashMap::new());
+        let set = Box::new(LiveSet::new(stored, members));
+        self.sets.subscribe(&set);
+        set
+    }
+
+    pub(super) async fn save(&self, set: &mut LiveSet) -> Result<(), Fault> {
+        self.save_with(set, None).await
+    }
+
+    /// Writes the inventory. Also writes `status` if the same request can carry it.
+    pub(super) async fn save_with(
+        &self,
+        set: &mut LiveSet,
+        status: Option<&ObjectSetStatus>,
+    ) -> Result<(), Fault> {
+        if self.is_preview {
+            return Ok(());
+        }
+        self.wait_for_permit().await;
+        let fences = Permit::fences_of(self.permit);
+        let LiveSet {
+            stored, members, ..
+        } = set;
+        let status = status.map(|status| self.redactor.pass(status.clone()));
+        self.sets
+            .inventories
+            .save(stored, members.inventory(), status.as_ref(), fences)
+            .await
+    }
+
+    pub(super) async fn publish(
+        &self,
+        set: &mut LiveSet,
+        status: ObjectSetStatus,
+        members: MemberCounts,
+    ) -> Result<(), Fault> {
+        self.wait_for_permit().await;
+        let counts = status::counts(&status, members);
+        self.sets.count(&set.stored.owner.uid, counts);
+        let status = self.redactor.pass(status);
+        self.sets.inventories.publish(&mut set.stored, status).await
+    }
+
+    /// Waits until the shard permit allows writes.
+    pub(super) async fn wait_for_permit(&self) {
+        if let Some(permit) = self.permit {
+            permit.ready(None).await;
+        }
+    }
+
+    /// Deletes the inventory of a set whose members are gone.
+    pub(super) async fn delete(&self, set: &mut LiveSet) -> Result<(), Fault> {
+        self.wait_for_permit().await;
+        let fences = Permit::fences_of(self.permit);
+        self.sets.inventories.delete(&mut set.stored, fences).await
+    }
+
+    /// Deletes whatever remains of an owner's inventory, and forgets the set. Does not wait for the permit.
+    pub(super) async fn discard(&self, owner: &SetOwner) -> Result<(), Fault> {
+        let fences = Permit::fences_of(self.permit);
+        self.sets.inventories.discard(owner, fences).await?;
+        self.sets.forget(&owner.uid);
+        Ok(())
+    }
+}
