@@ -63,7 +63,6 @@ pub(super) struct MemberActions<'a> {
     pub(super) clock: &'a SharedClock,
     pub(super) stores: &'a Stores,
     pub(super) events: SetEvents<'a>,
-    pub(super) journal: Option<&'a crate::effects::dry_run::Journal>,
     pub(super) cache: Option<&'a MemberCache>,
     /// If set, the observation of a member fails while no watch or listing can keep it current.
     pub(super) watcher: Option<&'a Sets>,
@@ -250,7 +249,6 @@ impl<'a> MemberActions<'a> {
             clock: context.clock,
             stores: &context.sets.stores,
             events: SetEvents::new(context),
-            journal: context.journal,
             cache: context.sets.cache.as_ref(),
             watcher: None,
         }
