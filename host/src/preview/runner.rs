@@ -2,6 +2,8 @@
 //!
 //! An *owner* is a watched object whose run the preview simulates. A *sink* is the part of the host that executes requests.
 
+mod steps;
+
 use std::sync::Arc;
 
 use configurator_background::work::Background;
@@ -10,36 +12,35 @@ use configurator_core::handler::{CallFault, CallLimits, HandlerOutput, WatchEven
 use configurator_core::plan::Failure;
 use configurator_core::restore::Verdict;
 use configurator_core::retry::Attempts;
-use configurator_core::run::{Call, Chain, Finish, Pause, Run, RunMember, RunStart, Step};
+use configurator_core::run::{Call, Chain, Run, RunMember, RunStart, Step};
 use configurator_guest::log::no_log;
 use kube::Client;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
+use self::steps::PreviewRun;
 use super::owners::{Origin, Owner};
 use super::{Approximation, ChangeAction, OwnerPreview, machine};
 use crate::configurator::reconciler::preview::PreviewConfigurator;
 use crate::deletion::finalizer::finalizer_name;
-use crate::effects::call_mode::CallMode;
 use crate::effects::declarative::DeclarativeRequests;
 use crate::effects::dry_run::{
     AttributingSink, ConfigOverlay, DryRunKubernetes, Journal, SecretOverlay, UnsentSink, diff,
     dry_run_client,
 };
-use crate::effects::executor::{Executor, IdempotencyKeys, ReadyConditions, SendContext};
+use crate::effects::executor::Executor;
 use crate::host_context::HostContext;
 use crate::records::identity::Origins;
 use crate::records::seal::HostKey;
 use crate::restore::Detector;
-use crate::sets::{InventoryStore, ServedKinds, SetContext, SetRun, Sets, Stores};
+use crate::run::steps::run_steps;
+use crate::sets::{InventoryStore, ServedKinds, Sets, Stores};
 use crate::sinks::Sinks;
 use crate::sinks::configstore::ConfigstoreSink;
-use crate::sinks::response_budget::PausedResponses;
 use crate::sinks::secretstore::SecretstoreSink;
 use crate::tasks::Tasks;
 use crate::telemetry::events::{HostEvent, Publisher};
 use crate::telemetry::metrics::{Metrics, SetMetrics};
-use crate::telemetry::redaction::Source;
 use crate::watching::watched::LazyObject;
 
 /// The environment of one owner's preview. Its sinks, stores, metrics and Events are separate from those of the host.
@@ -305,97 +306,12 @@ impl<'a> Runner<'a> {
     pub(super) async fn drive(
         &self,
         run: &mut Run,
-        mut step: Step,
+        step: Step,
         owner: &Owner,
     ) -> Result<(), StopReason> {
-        let (clock, response_budget) = (&self.host.clock, &self.host.requests.response_budget);
-        let responses = response_budget.resume(PausedResponses::default());
-        let yields = matches!(self.host.handlers.call_mode, CallMode::Parallel);
-        let mut refusals = Vec::new();
-        let failure = loop {
-            let redactor = Arc::new(self.journal.redactor());
-            let set_run = SetRun::new(SetContext {
-                run,
-                sets: &self.sets,
-                background: &self.host.handlers.background,
-                executor: &self.executor,
-                responses: &responses,
-                permit: None,
-                metrics: &self.metrics,
-                clock,
-                publisher: self.publisher.for_runs(),
-                redactor: &redactor,
-                yields,
-                client: &self.client,
-                resource: &self.loaded.resource,
-                is_canary: false,
-                journal: Some(&self.journal),
-            });
-            step = match step {
-                Step::Call(call) => {
-                    let result = self.call(run, &call).await?;
-                    let mut sources = Source::of_input(&call.input);
-                    sources.extend(
-                        result
-                            .iter()
-                            .flat_map(|output| Source::of_output(&call.input, output)),
-                    );
-                    self.journal
-                        .learn(|redactor| drop(redactor.learn_from(&sources)));
-                    run.on_call(result, clock.now())
-                }
-                Step::Execute(plan) => {
-                    ReadyConditions::of(&plan).map_err(StopReason::failed)?;
-                    let plan = match set_run.read_members(&plan).await {
-                        Ok(answered) => answered.map_or(plan, Arc::new),
-                        Err(failure) => break Some(failure),
-                    };
-                    let sending = SendContext {
-                        run,
-                        keys: &IdempotencyKeys::new(),
-                        responses: &responses,
-                        redactor: &redactor,
-                        permit: None,
-                        suspects: None,
-                        yields,
-                        open_call: None,
-                        admission: None,
-                        is_deleting_machine: false,
-                    };
-                    let results = self.executor.preview(&plan, sending, &self.journal).await;
-                    refusals = results
-                        .iter()
-                        .filter_map(|result| result.error.clone())
-                        .collect();
-                    run.on_results(results, clock.now())
-                }
-                Step::Reconcile(request) => {
-                    self.journal
-                        .learn(|redactor| redactor.learn_values(request.set.secret_values()));
-                    self.kubernetes
-                        .visit_definitions(|definition| self.sets.kinds.assume_served(definition))
-                        .await;
-                    let outcome = set_run.reconcile(&request, None, false).await;
-                    run.on_set(outcome, clock.now())
-                }
-                Step::DeleteMembers => {
-                    let outcome = set_run.delete_members().await;
-                    run.on_set(outcome, clock.now())
-                }
-                Step::Pause(Pause::Members { .. } | Pause::Unready { .. }) => {
-                    return Err(StopReason::Stopped);
-                }
-                Step::Finish(Finish::Succeeded | Finish::Idle { .. }) => {
-                    break run.take_departed().pop().map(|departed| departed.failure);
-                }
-                Step::Pause(Pause::Resend { failure, .. } | Pause::Park { failure, .. })
-                | Step::Finish(
-                    Finish::Restart { failure, .. }
-                    | Finish::Failed { failure, .. }
-                    | Finish::Split { failure },
-                ) => break Some(failure),
-            };
-        };
+        let mut preview = PreviewRun::new(self, run);
+        let failure = run_steps(&mut preview, step).await?;
+        let refusals = preview.into_refusals();
         self.record_status(run, owner).await;
         failure.map_or(Ok(()), |failure| Err(failure_reason(&failure, &refusals)))
     }

@@ -19,8 +19,8 @@ use configurator_core::request::{KubernetesVerb, ObjectRef, Operation};
 use configurator_core::result::RequestResult;
 use configurator_core::retry::Attempts;
 use configurator_core::run::{
-    Chain, DepartedMember, Pause, Run, RunEnd, RunOutcome, SetOutcome, SetRequest, Step,
-    UnreadyPlan, host_failure,
+    Call, Chain, DepartedMember, Finish, Pause, Run, RunEnd, RunOutcome, SetOutcome, SetRequest,
+    Step, UnreadyPlan, host_failure,
 };
 use configurator_core::time::Timestamp;
 use configurator_guest::module::Module;
@@ -30,6 +30,7 @@ use tracing::Instrument as _;
 pub use self::context::RunContext;
 use super::sending::{self, Sending};
 use super::slots::SlotUser;
+use super::steps::{Next, Performer, no_sets_failure, run_steps};
 use crate::effects::call_mode::CallMode;
 use crate::effects::endpoints::pacing::Admission;
 use crate::effects::executor::{GraphPlan, ReadyConditions, SendContext};
@@ -129,7 +130,7 @@ pub(crate) async fn drive(
         machine,
         slot,
     };
-    let steps = pin!(driver.run_steps(step).instrument(span));
+    let steps = pin!(driver.drive(step).instrument(span));
     open_call.during(steps).await
 }
 
@@ -173,7 +174,7 @@ struct Driver {
 
 impl Driver {
     /// Executes steps until the run ends or pauses. Boxes the futures of optional features, so that other runs do not copy them.
-    async fn run_steps(mut self, mut step: Step) -> RunOutcome<Run> {
+    async fn drive(mut self, mut step: Step) -> RunOutcome<Run> {
         let known = self
             .run
             .secrets()
@@ -197,54 +198,8 @@ impl Driver {
                 }
             }
         }
-        loop {
-            if !matches!(step, Step::Call(_) | Step::Execute(_)) {
-                self.open_call.end();
-            }
-            step = match step {
-                Step::Call(call) => {
-                    self.learn(Source::of_input(&call.input)).await;
-                    self.context
-                        .writes
-                        .loops
-                        .on_call(&self.run, &call, &self.redactor);
-                    self.call(*call).await
-                }
-                Step::Execute(plan) if self.context.sets.is_some() && self.run.is_reading() => {
-                    Box::pin(self.execute_reads(&plan)).await
-                }
-                Step::Execute(plan) => self.execute(&plan).await,
-                Step::Reconcile(request) => Box::pin(self.reconcile(&request)).await,
-                Step::DeleteMembers => Box::pin(self.delete_members()).await,
-                Step::Pause(pause) => {
-                    // Publish the handler's status now, so that it is visible while the run waits for other objects.
-                    if let Pause::Members { .. } | Pause::Unready { .. } = pause
-                        && let Some(failure) =
-                            self.publish_statuses(&RunEnd::Paused(pause.clone())).await
-                    {
-                        let finish = self.fail_status(failure).await;
-                        return self.end(RunEnd::Finished(finish)).await;
-                    }
-                    let size = self.run.size_of_responses();
-                    if let Some(reservation) = self.responses.pause(size) {
-                        self.run.attach(Arc::new(reservation));
-                        self.publish_events().await;
-                        return self.end(RunEnd::Paused(pause)).await;
-                    }
-                    tracing::info!(
-                        configurator = %self.run.configurator().key,
-                        run = self.run.id(),
-                        size,
-                        "the host has no memory for the results of a waiting run, and will repeat the run later; increase the setting response_memory"
-                    );
-                    Step::Finish(self.run.finish_without_pausing(pause))
-                }
-                Step::Finish(finish) => {
-                    let finish = self.publish_results(finish).await;
-                    return self.end(RunEnd::Finished(finish)).await;
-                }
-            }
-        }
+        let end = run_steps(&mut self, step).await;
+        self.end(end).await
     }
 
     /// Executes reads, some of which may ask for members of the object's set.
@@ -408,50 +363,6 @@ impl Driver {
         self.run.on_unready(unready)
     }
 
-    /// Reconciles the object's set with the desired set that its handler returned.
-    async fn reconcile(&mut self, request: &SetRequest) -> Step {
-        self.has_reconciled = true;
-        let claim = self
-            .machine
-            .as_ref()
-            .and_then(|machine| machine.set.as_ref());
-        let (placed, desired) = match claim.map_or(Ok(()), SetClaim::acquire) {
-            Ok(()) if self.needs_no_finalizer() => (Ok(false), None),
-            Ok(()) => {
-                let check = async { self.set_run()?.check_if_new(request).await };
-                futures::future::join(self.place_finalizer(), check).await
-            }
-            Err(fault) => (Err(fault), None),
-        };
-        let sources = request
-            .set
-            .secret_values()
-            .cloned()
-            .map(Source::Stored)
-            .collect();
-        self.learn(sources).await;
-        let outcome = match (placed, self.set_run()) {
-            (Err(fault), _) => SetOutcome::Refused(Failure::of_request("desired", fault)),
-            (Ok(is_new), Some(set_run)) => set_run.reconcile(request, desired, is_new).await,
-            (Ok(_), None) => SetOutcome::Failed(no_sets_failure()),
-        };
-        if let (SetOutcome::Waiting { .. }, Some(sets), [owner]) =
-            (&outcome, &self.context.sets, self.run.members())
-        {
-            self.has_faulty_entry = sets.peek(&owner.uid, |set| set.has_faulty_entry) == Some(true);
-        }
-        self.needs_mark |= !self.needs_no_finalizer();
-        // The empty set may have turned out to have an inventory.
-        let outcome = match self.run.has_empty_set() && !self.needs_no_finalizer() {
-            true => match self.place_finalizer().await {
-                Ok(_) => outcome,
-                Err(fault) => SetOutcome::Failed(Failure::of_request("desired", fault)),
-            },
-            false => outcome,
-        };
-        self.run.on_set(outcome, self.context.clock.now())
-    }
-
     /// Returns whether the handler has returned an empty set, and a deletion would have nothing else to do.
     fn needs_no_finalizer(&self) -> bool {
         let has_inventory = || {
@@ -463,21 +374,6 @@ impl Driver {
         self.run.has_empty_set()
             && !self.run.configurator().deletion.is_handled()
             && has_inventory() != Some(true)
-    }
-
-    /// Deletes the set of a deleted object.
-    async fn delete_members(&mut self) -> Step {
-        let outcome = match self.set_run() {
-            Some(set_run) => set_run.delete_members().await,
-            None => SetOutcome::Failed(no_sets_failure()),
-        };
-        self.run.on_set(outcome, self.context.clock.now())
-    }
-
-    fn set_run(&self) -> Option<SetRun<'_>> {
-        let permit = self.permit.as_deref();
-        let context = &self.context;
-        context.set_run(&self.run, &self.responses, permit, &self.redactor)
     }
 
     /// Assigns idempotency keys to HTTP requests before the host sends them, so that each takes effect once.
@@ -666,11 +562,111 @@ impl Driver {
     }
 }
 
-fn deletes_object(step: &PlannedStep) -> bool {
-    matches!(&step.request.operation, Operation::Kubernetes(request) if request.verb == KubernetesVerb::Delete)
+impl Performer for Driver {
+    type End = RunEnd;
+
+    fn before_step(&mut self, step: &Step) {
+        if !matches!(step, Step::Call(_) | Step::Execute(_)) {
+            self.open_call.end();
+        }
+    }
+
+    async fn call_handler(&mut self, call: Box<Call>) -> Next<RunEnd> {
+        self.learn(Source::of_input(&call.input)).await;
+        self.context
+            .writes
+            .loops
+            .on_call(&self.run, &call, &self.redactor);
+        Next::Continue(self.call(*call).await)
+    }
+
+    async fn execute_plan(&mut self, plan: &Plan) -> Next<RunEnd> {
+        Next::Continue(match self.context.sets.is_some() && self.run.is_reading() {
+            true => Box::pin(self.execute_reads(plan)).await,
+            false => self.execute(plan).await,
+        })
+    }
+
+    async fn reconcile(&mut self, request: &SetRequest) -> SetOutcome {
+        self.has_reconciled = true;
+        let claim = self
+            .machine
+            .as_ref()
+            .and_then(|machine| machine.set.as_ref());
+        let (placed, desired) = match claim.map_or(Ok(()), SetClaim::acquire) {
+            Ok(()) if self.needs_no_finalizer() => (Ok(false), None),
+            Ok(()) => {
+                let check = async { self.set_run()?.check_if_new(request).await };
+                futures::future::join(self.place_finalizer(), check).await
+            }
+            Err(fault) => (Err(fault), None),
+        };
+        let sources = request
+            .set
+            .secret_values()
+            .cloned()
+            .map(Source::Stored)
+            .collect();
+        self.learn(sources).await;
+        let outcome = match (placed, self.set_run()) {
+            (Err(fault), _) => SetOutcome::Refused(Failure::of_request("desired", fault)),
+            (Ok(is_new), Some(set_run)) => set_run.reconcile(request, desired, is_new).await,
+            (Ok(_), None) => SetOutcome::Failed(no_sets_failure()),
+        };
+        if let (SetOutcome::Waiting { .. }, Some(sets), [owner]) =
+            (&outcome, &self.context.sets, self.run.members())
+        {
+            self.has_faulty_entry = sets.peek(&owner.uid, |set| set.has_faulty_entry) == Some(true);
+        }
+        self.needs_mark |= !self.needs_no_finalizer();
+        // The empty set may have turned out to have an inventory.
+        match self.run.has_empty_set() && !self.needs_no_finalizer() {
+            true => match self.place_finalizer().await {
+                Ok(_) => outcome,
+                Err(fault) => SetOutcome::Failed(Failure::of_request("desired", fault)),
+            },
+            false => outcome,
+        }
+    }
+
+    fn set_run(&self) -> Option<SetRun<'_>> {
+        let permit = self.permit.as_deref();
+        let context = &self.context;
+        context.set_run(&self.run, &self.responses, permit, &self.redactor)
+    }
+
+    fn on_set(&mut self, outcome: SetOutcome) -> Step {
+        self.run.on_set(outcome, self.context.clock.now())
+    }
+
+    async fn pause(&mut self, pause: Pause) -> Next<RunEnd> {
+        // Publish the handler's status now, so that it is visible while the run waits for other objects.
+        if let Pause::Members { .. } | Pause::Unready { .. } = pause
+            && let Some(failure) = self.publish_statuses(&RunEnd::Paused(pause.clone())).await
+        {
+            let finish = self.fail_status(failure).await;
+            return Next::Break(RunEnd::Finished(finish));
+        }
+        let size = self.run.size_of_responses();
+        if let Some(reservation) = self.responses.pause(size) {
+            self.run.attach(Arc::new(reservation));
+            self.publish_events().await;
+            return Next::Break(RunEnd::Paused(pause));
+        }
+        tracing::info!(
+            configurator = %self.run.configurator().key,
+            run = self.run.id(),
+            size,
+            "the host has no memory for the results of a waiting run, and will repeat the run later; increase the setting response_memory"
+        );
+        Next::Continue(Step::Finish(self.run.finish_without_pausing(pause)))
+    }
+
+    async fn finish(&mut self, finish: Finish) -> RunEnd {
+        RunEnd::Finished(self.publish_results(finish).await)
+    }
 }
 
-fn no_sets_failure() -> Failure {
-    let fault = Fault::new(FaultKind::ResourceGeneric, "the Configurator has no sets");
-    host_failure(fault, Reaction::Fail)
+fn deletes_object(step: &PlannedStep) -> bool {
+    matches!(&step.request.operation, Operation::Kubernetes(request) if request.verb == KubernetesVerb::Delete)
 }

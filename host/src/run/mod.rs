@@ -9,4 +9,5 @@ pub(crate) mod tick_records;
 pub(crate) mod progress;
 mod sending;
 pub(crate) mod slots;
+pub(crate) mod steps;
 pub(crate) mod turn;

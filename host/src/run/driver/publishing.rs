@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 use super::Driver;
 use crate::run::object_status::merge;
 use crate::run::progress::Progress;
+use crate::run::steps::Performer as _;
 use crate::sets::Unattended;
 use crate::telemetry::events::{CONFIGURE, HostEvent, Subject};
 use crate::telemetry::redaction::Redacted;

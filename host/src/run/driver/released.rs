@@ -6,6 +6,7 @@ use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::run::{Chain, Finish, RunMember, host_failure};
 
 use super::Driver;
+use crate::run::steps::Performer as _;
 
 impl Driver {
     /// Returns whether this is a cleanup that someone may have given up.

@@ -1,0 +1,167 @@
+//! Performs the steps of a run in a preview.
+
+use std::sync::Arc;
+
+use configurator_core::fault::Fault;
+use configurator_core::plan::{Failure, Plan};
+use configurator_core::run::{Call, Finish, Pause, Run, SetOutcome, SetRequest, Step};
+
+use super::{Runner, StopReason};
+use crate::effects::call_mode::CallMode;
+use crate::effects::executor::{IdempotencyKeys, ReadyConditions, SendContext};
+use crate::run::steps::{Next, Performer};
+use crate::sets::{SetContext, SetRun};
+use crate::sinks::response_budget::{PausedResponses, RunResponses};
+use crate::telemetry::redaction::{Redactor, Source};
+
+/// A run on dry-run sinks. It ends where a real run would wait or retry.
+pub(super) struct PreviewRun<'a> {
+    runner: &'a Runner<'a>,
+    run: &'a mut Run,
+    responses: RunResponses,
+    /// The secrets that the journal knew at the start of the step.
+    redactor: Arc<Redactor>,
+    yields: bool,
+    /// The faults of the latest requests.
+    refusals: Vec<Fault>,
+}
+
+impl<'a> PreviewRun<'a> {
+    pub(super) fn new(runner: &'a Runner<'a>, run: &'a mut Run) -> Self {
+        let budget = &runner.host.requests.response_budget;
+        Self {
+            runner,
+            run,
+            responses: budget.resume(PausedResponses::default()),
+            redactor: Arc::default(),
+            yields: matches!(runner.host.handlers.call_mode, CallMode::Parallel),
+            refusals: Vec::new(),
+        }
+    }
+
+    pub(super) fn into_refusals(self) -> Vec<Fault> {
+        self.refusals
+    }
+
+    fn dry_set_run(&self) -> SetRun<'_> {
+        let runner = self.runner;
+        SetRun::new(SetContext {
+            run: self.run,
+            sets: &runner.sets,
+            background: &runner.host.handlers.background,
+            executor: &runner.executor,
+            responses: &self.responses,
+            permit: None,
+            metrics: &runner.metrics,
+            clock: &runner.host.clock,
+            publisher: runner.publisher.for_runs(),
+            redactor: &self.redactor,
+            yields: self.yields,
+            client: &runner.client,
+            resource: &runner.loaded.resource,
+            is_canary: false,
+            journal: Some(&runner.journal),
+        })
+    }
+}
+
+impl Performer for PreviewRun<'_> {
+    /// The first failure of the run, if any, or the reason why the preview cannot follow the run further.
+    type End = Result<Option<Failure>, StopReason>;
+
+    fn before_step(&mut self, _: &Step) {
+        self.redactor = Arc::new(self.runner.journal.redactor());
+    }
+
+    async fn call_handler(&mut self, call: Box<Call>) -> Next<Self::End> {
+        let runner = self.runner;
+        let result = match runner.call(self.run, &call).await {
+            Ok(result) => result,
+            Err(reason) => return Next::Break(Err(reason)),
+        };
+        let mut sources = Source::of_input(&call.input);
+        sources.extend(
+            result
+                .iter()
+                .flat_map(|output| Source::of_output(&call.input, output)),
+        );
+        runner
+            .journal
+            .learn(|redactor| drop(redactor.learn_from(&sources)));
+        Next::Continue(self.run.on_call(result, runner.host.clock.now()))
+    }
+
+    async fn execute_plan(&mut self, plan: &Plan) -> Next<Self::End> {
+        let runner = self.runner;
+        if let Err(fault) = ReadyConditions::of(plan) {
+            return Next::Break(Err(StopReason::failed(fault)));
+        }
+        let answered = match self.dry_set_run().read_members(plan).await {
+            Ok(answered) => answered,
+            Err(failure) => return Next::Break(Ok(Some(failure))),
+        };
+        let plan = answered.as_ref().unwrap_or(plan);
+        let sending = SendContext {
+            run: self.run,
+            keys: &IdempotencyKeys::new(),
+            responses: &self.responses,
+            redactor: &self.redactor,
+            permit: None,
+            suspects: None,
+            yields: self.yields,
+            open_call: None,
+            admission: None,
+            is_deleting_machine: false,
+        };
+        let results = runner
+            .executor
+            .preview(plan, sending, &runner.journal)
+            .await;
+        self.refusals = results
+            .iter()
+            .filter_map(|result| result.error.clone())
+            .collect();
+        Next::Continue(self.run.on_results(results, runner.host.clock.now()))
+    }
+
+    async fn reconcile(&mut self, request: &SetRequest) -> SetOutcome {
+        let Runner {
+            journal,
+            kubernetes,
+            sets,
+            ..
+        } = self.runner;
+        journal.learn(|redactor| redactor.learn_values(request.set.secret_values()));
+        kubernetes
+            .visit_definitions(|definition| sets.kinds.assume_served(definition))
+            .await;
+        self.dry_set_run().reconcile(request, None, false).await
+    }
+
+    fn set_run(&self) -> Option<SetRun<'_>> {
+        Some(self.dry_set_run())
+    }
+
+    fn on_set(&mut self, outcome: SetOutcome) -> Step {
+        self.run.on_set(outcome, self.runner.host.clock.now())
+    }
+
+    async fn pause(&mut self, pause: Pause) -> Next<Self::End> {
+        Next::Break(match pause {
+            Pause::Members { .. } | Pause::Unready { .. } => Err(StopReason::Stopped),
+            Pause::Resend { failure, .. } | Pause::Park { failure, .. } => Ok(Some(failure)),
+        })
+    }
+
+    async fn finish(&mut self, finish: Finish) -> Self::End {
+        Ok(match finish {
+            Finish::Succeeded | Finish::Idle { .. } => {
+                let departed = self.run.take_departed().pop();
+                departed.map(|departed| departed.failure)
+            }
+            Finish::Restart { failure, .. }
+            | Finish::Failed { failure, .. }
+            | Finish::Split { failure } => Some(failure),
+        })
+    }
+}
