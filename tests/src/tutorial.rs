@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use regex::Regex;
 
 use crate::{guests, shell, world};
@@ -31,6 +31,22 @@ pub fn section(page: &str, heading: &str) -> Result<String> {
         }
     }
     ensure!(level.is_some(), "the page has no heading `{heading}`");
+    Ok(text)
+}
+
+/// Returns a page as a reader sees it who opens only the `<details>` blocks with this summary.
+pub fn variant(page: &str, summary: &str) -> Result<String> {
+    let summary = format!("<summary>{summary}</summary>");
+    ensure!(page.contains(&summary), "the page has no `{summary}`");
+    let mut parts = page.split("<details>");
+    let mut text = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let (details, after) = part.split_once("</details>").context("no `</details>`")?;
+        if details.contains(&summary) {
+            text += details;
+        }
+        text += after;
+    }
     Ok(text)
 }
 

@@ -115,6 +115,11 @@ pub enum BuildError {
         /// The I/O error.
         source: std::io::Error,
     },
+    /// C lacks the template `set`.
+    #[error(
+        "the template set has a straight-line handler, and is not available in C: for a desired set, use the template graph"
+    )]
+    NoSetTemplate,
 }
 
 impl BuildError {

@@ -40,6 +40,7 @@ struct Examples;
 #[exclude = "*/target/*"]
 #[exclude = "*.lock"]
 #[exclude = "*/package-lock.json"]
+#[exclude = "rust/wit/*.md"]
 pub(crate) struct Sdks;
 
 /// The manifest that crates of this workspace inherit from.
@@ -62,7 +63,7 @@ pub struct Scaffold {
     pub language: Language,
     /// Whether a module in [`Language::JavaScript`] starts as TypeScript. Default: false.
     pub typescript: bool,
-    /// The template to copy.
+    /// The template to copy. Default: [`Template::Chain`], which every language has.
     pub template: Template,
     /// The name: lower-case letters, digits and hyphens, starting with a letter.
     pub name: String,
@@ -98,8 +99,10 @@ impl Scaffold {
     /// Fails like [`create`](Self::create).
     pub fn create_with(&self, kind: Option<&CustomKind>) -> Result<Vec<PathBuf>, BuildError> {
         name::check(&self.name, self.language)?;
-        if self.template == Template::Operator {
-            self.check_operator()?;
+        match (self.template, self.language) {
+            (Template::Operator, _) => self.check_operator()?,
+            (Template::Set, Language::C) => return Err(BuildError::NoSetTemplate),
+            _ => {}
         }
         let is_taken = fs::read_dir(&self.folder).is_ok_and(|mut entries| entries.next().is_some());
         if is_taken || self.folder.is_file() {
@@ -350,6 +353,15 @@ fn merged(inherited: Value, overrides: &Value) -> Value {
 mod tests {
     use super::*;
 
+    /// Returns each language with each of its templates, except `operator`.
+    fn combinations() -> impl Iterator<Item = (Language, Template)> {
+        Language::ALL.into_iter().flat_map(|language| {
+            let set = (language != Language::C).then_some(Template::Set);
+            let templates = Template::ALL.into_iter().chain(set);
+            templates.map(move |template| (language, template))
+        })
+    }
+
     #[test]
     fn a_standalone_manifest_inherits_nothing_from_the_workspace() {
         let sdk = Sdks::get("rust/Cargo.toml").unwrap();
@@ -360,8 +372,7 @@ mod tests {
 
     #[test]
     fn a_new_module_contains_no_template_names() {
-        let pairs = |language| Template::ALL.map(|template| (language, template));
-        for (language, template) in Language::ALL.into_iter().flat_map(pairs) {
+        for (language, template) in combinations() {
             let folder = tempfile::tempdir().unwrap();
             let mut scaffold = Scaffold::within(folder.path(), language, "my-own");
             scaffold.template = template;
@@ -427,10 +438,7 @@ mod tests {
 
     #[test]
     fn a_name_that_yaml_reads_as_a_boolean_is_quoted() {
-        for (language, template) in Language::ALL
-            .into_iter()
-            .flat_map(|language| Template::ALL.map(|template| (language, template)))
-        {
+        for (language, template) in combinations() {
             let mut scaffold = Scaffold::within(Path::new(""), language, "off");
             scaffold.template = template;
             let files = scaffold.module_files(None).into_iter();

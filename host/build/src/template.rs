@@ -15,6 +15,8 @@ pub enum Template {
     Graph,
     /// A typed custom resource with a generated CRD, conditions and a finalizer. Not available in C and plain JavaScript.
     Operator,
+    /// A straight-line handler that reads one object and returns a desired set. Not available in C.
+    Set,
 }
 
 impl Template {
@@ -30,13 +32,14 @@ impl Template {
             Self::Batch => "batch",
             Self::Graph => "graph",
             Self::Operator => "operator",
+            Self::Set => "set",
         }
     }
 
     /// Returns the kind that the template defines, or `None` if it watches a built-in kind.
     pub(crate) fn kind(self) -> Option<&'static str> {
         match self {
-            Self::Chain | Self::Batch => None,
+            Self::Chain | Self::Batch | Self::Set => None,
             Self::Machine => Some("Release"),
             Self::Graph | Self::Operator => Some("App"),
         }
@@ -45,7 +48,7 @@ impl Template {
 
 /// The error for an unknown template.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("unknown template {0:?}: use one of chain, machine, batch, graph, operator")]
+#[error("unknown template {0:?}: use one of set, operator, graph, chain, batch, machine")]
 pub struct UnknownTemplate(String);
 
 impl FromStr for Template {
@@ -54,7 +57,7 @@ impl FromStr for Template {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let found = Self::ALL
             .into_iter()
-            .chain([Self::Operator])
+            .chain([Self::Operator, Self::Set])
             .find(|template| template.name() == text);
         found.ok_or_else(|| UnknownTemplate(text.to_owned()))
     }

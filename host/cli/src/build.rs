@@ -5,7 +5,6 @@ use std::process::ExitCode;
 use std::time::Instant;
 
 use clap::Args;
-use clap::builder::ArgPredicate::IsPresent;
 use configurator_build::scaffold::CustomKind;
 use configurator_build::{
     Build, BuildError, BuiltModule, Language, Progress, Scaffold, Template, Tools,
@@ -49,11 +48,10 @@ pub struct NewArgs {
     /// Name of the module: lower-case letters, digits and hyphens.
     #[arg(required_unless_present = "from_chart")]
     name: Option<String>,
-    /// Starting point: chain (one handler), machine (steps with an approval), batch (many objects per call), graph (dependent objects)
-    /// or operator (a typed custom resource with its CRD). With --group, --kind or --plural, the default is operator, or graph in C and
-    /// JavaScript.
-    #[arg(long, default_value = "chain")]
-    #[arg(default_value_ifs = ["group", "kind", "plural"].map(|flag| (flag, IsPresent, None)))]
+    /// Starting point: set (a straight-line handler that returns a desired set), operator (a typed custom resource with its CRD), graph
+    /// (dependent objects), chain (one phase with one request), batch (many objects per call) or machine (steps with an approval).
+    /// Default: set, or chain in C. With --group, --kind or --plural, the default is operator, or graph in C and JavaScript.
+    #[arg(long)]
     template: Option<Template>,
     /// API group of the custom resource. Default: example.org.
     #[arg(long)]
@@ -242,6 +240,8 @@ pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
     scaffold.typescript = typescript;
     let is_custom = group.or(kind).or(plural).is_some();
     scaffold.template = template.unwrap_or(match language {
+        Language::C if !is_custom => Template::Chain,
+        _ if !is_custom => Template::Set,
         Language::C | Language::JavaScript if !typescript => Template::Graph,
         _ => Template::Operator,
     });
@@ -293,6 +293,7 @@ fn commands(scaffold: &Scaffold) -> [[String; 2]; 4] {
         Language::C => "sh sdk/test.sh .",
     };
     let dev = match scaffold.template {
+        Template::Set => "configurator dev -f sample.yaml",
         Template::Chain | Template::Batch => "configurator dev",
         Template::Machine | Template::Graph => "configurator dev -f crd.yaml",
         Template::Operator => "configurator dev -f crds",

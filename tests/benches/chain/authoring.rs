@@ -93,7 +93,9 @@ impl Project {
         };
         let folder = shell::empty_folder(&format!("authoring-{language}"))?;
         let new = Program::at(program, "new").arg(language);
-        new.args("greeter --folder").arg(&folder).succeeds()?;
+        new.args("greeter --template chain --folder")
+            .arg(&folder)
+            .succeeds()?;
         shell::run(&folder, setup)?;
         Ok(Self {
             program: program.to_owned(),

@@ -18,6 +18,15 @@ struct Project(PathBuf);
 
 impl Project {
     fn new(test: &str, language: &str) -> Result<Self> {
+        Self::from_template(test, language, "set")
+    }
+
+    /// Creates a project in JavaScript that behaves like `rust_hello.wasm`.
+    fn hello(test: &str) -> Result<Self> {
+        Self::from_template(test, "javascript", "chain")
+    }
+
+    fn from_template(test: &str, language: &str, template: &str) -> Result<Self> {
         let folder = shell::empty_folder(&format!("edit-loop-{test}"))?;
         let setup = if language == "python" {
             ""
@@ -26,7 +35,9 @@ impl Project {
         };
         shell::run(
             &folder,
-            &format!("configurator new {language} greeter; cd greeter; {setup}"),
+            &format!(
+                "configurator new {language} greeter --template {template}; cd greeter; {setup}"
+            ),
         )?;
         Ok(Self(folder.join("greeter")))
     }
@@ -56,7 +67,7 @@ fn until_printed(dev: &Running, part: &str, times: usize) -> Result<String> {
 
 #[test]
 fn simulate_tests_the_sources_unless_the_module_is_current_or_explicit() -> Result<()> {
-    let project = Project::new("simulate", "javascript")?;
+    let project = Project::hello("simulate")?;
     let module = project.0.join("greeter.wasm");
     let simulate = || project.program("simulate");
     assert_has(&simulate().succeeds()?, "greeter.wasm is missing, so");
@@ -98,7 +109,7 @@ fn dev_interprets_edits_and_warns_about_the_unbuilt_module() -> Result<()> {
 
 #[test]
 fn dev_serves_several_configurators_without_a_project() -> Result<()> {
-    let project = Project::new("text", "javascript")?;
+    let project = Project::hello("text")?;
     let read = |file| fs::read_to_string(project.0.join(file));
     let mut first: Value = configurator_yaml::from_str(&read("configurator.yaml")?)?;
     let mut second = first.clone();
@@ -132,7 +143,7 @@ fn dev_serves_several_configurators_without_a_project() -> Result<()> {
 #[test]
 fn a_scenario_without_stages_needs_only_the_workloads() -> Result<()> {
     let folder = tempfile::tempdir()?;
-    let project = Project::new("workloads", "javascript")?;
+    let project = Project::hello("workloads")?;
     for (from, to) in [
         ("workloads.wasm", "workloads.wasm"),
         ("rust_hello.wasm", "greeter.wasm"),

@@ -67,6 +67,13 @@ fn a_new_module_needs_a_valid_name_language_and_folder() -> Result<()> {
         For more information, try '--help'.
     "#]],
     )?;
+    check(
+        new("c greeter --template set"),
+        &folder,
+        expect![[r#"
+        error: the template set has a straight-line handler, and is not available in C: for a desired set, use the template graph
+    "#]],
+    )?;
     new_module(&folder, "go")?;
     check(
         new("python greeter"),

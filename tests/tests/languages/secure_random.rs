@@ -28,7 +28,7 @@ fn check(language: &str, edit: &str) -> Result<()> {
     let folder = shell::empty_folder(&format!("secure-random-{language}"))?;
     shell::run(
         &folder,
-        &format!("configurator new {language} tokens; cd tokens; {edit}{CHECK}"),
+        &format!("configurator new {language} tokens --template chain; cd tokens; {edit}{CHECK}"),
     )
     .map(drop)
 }

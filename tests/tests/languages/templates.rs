@@ -1,4 +1,5 @@
-//! Creates, tests, builds and simulates the templates in each language. The tutorials cover the template `chain`.
+//! Creates, tests, builds and simulates the templates in each language. `walkthrough.rs` covers the default templates, and `scenarios.rs`
+//! covers the sources of `chain`.
 
 use anyhow::{Result, ensure};
 use configurator_tests::shell;
@@ -60,7 +61,7 @@ fn typescript() -> Result<()> {
 #[test]
 fn a_type_error_fails_the_tests_and_the_build() -> Result<()> {
     let script = r#"configurator new typescript typed; cd typed; npm install
-        echo "new Output().event('Normal', 'Restarting', 'text');" >> index.ts
+        echo "desired({}).event('Normal', 'Restarting', 'text');" >> index.ts
         if npm test || configurator build; then exit 1; fi
         sed -i.old /checkTypes/d package.json
         configurator build --no-revision"#;

@@ -1,4 +1,4 @@
-//! The first tutorial of each language, followed by the changes in a running host that `docs/how-to/languages.md` describes.
+//! The first tutorial in each language, followed by the changes in a running host that `docs/how-to/languages.md` describes.
 
 use std::fs;
 use std::path::PathBuf;
@@ -14,6 +14,7 @@ const BUILD_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// The language-specific parts of the walkthrough.
 struct LanguageSetup {
+    /// The name of the language in the tutorial.
     language: &'static str,
     /// The file with the handler.
     handler: &'static str,
@@ -36,13 +37,20 @@ struct Walkthrough {
 impl Walkthrough {
     /// Runs the tutorial, which creates, tests, commits, builds and simulates the module.
     fn start(setup: &LanguageSetup) -> Result<Self> {
-        let tutorial = format!("first-handler-{}", setup.language);
-        let folder = tutorial::check(&tutorial)?.join("greeter");
-        // Return to the first commit, and remove the tutorial's own scenario, which requires the old greeting.
-        shell::run(
-            &folder,
-            "git reset --hard $(git rev-list --max-parents=0 HEAD); git clean --force scenarios",
-        )?;
+        let page = match setup.language {
+            "C" => tutorial::section(
+                &tutorial::page("guest-sdk/c/README.md")?,
+                "Your first handler",
+            )?,
+            language => tutorial::variant(
+                &tutorial::page("docs/tutorials/first-operator.md")?,
+                language,
+            )?,
+        };
+        let name = format!("first-operator-{}", setup.language.to_lowercase());
+        let folder = tutorial::check_text("", &name, &page)?.join("greeter");
+        // Remove the tutorial's own scenario, which requires the old greeting.
+        shell::run(&folder, "git clean --force scenarios")?;
         let handler = folder.join(setup.handler);
         let text = fs::read_to_string(&handler)?;
         ensure!(text.contains("hello, "), "{text}");
@@ -100,7 +108,8 @@ fn check(setup: &LanguageSetup) -> Result<()> {
     }
     ensure!(!inspected.contains("-dirty"), "{inspected}");
 
-    let commands = tutorial::blocks(&tutorial::page("docs/how-to/languages.md")?, "sh");
+    let page = tutorial::page("docs/how-to/languages.md")?;
+    let commands = tutorial::blocks(&tutorial::section(&page, "Change it while it runs")?, "sh");
     let (dev, other_terminal) = commands.split_once('\n').context("no commands")?;
     let flags = dev.strip_prefix("configurator dev").context("no `dev`")?;
     let dev = walkthrough.program("dev");
@@ -174,10 +183,10 @@ impl LanguageSetup {
     /// Returns the language suffix of the SDK's name in the component's metadata.
     fn sdk(&self) -> &'static str {
         match self.language {
-            "go" => " (Go)",
-            "javascript" => " (JavaScript)",
-            "python" => " (Python)",
-            "c" => " (C)",
+            "Go" => " (Go)",
+            "JavaScript" | "TypeScript" => " (JavaScript)",
+            "Python" => " (Python)",
+            "C" => " (C)",
             _ => "",
         }
     }
@@ -187,7 +196,7 @@ impl LanguageSetup {
 fn rust() -> Result<()> {
     let _target = shell::lock_cargo_target().unwrap();
     check(&LanguageSetup {
-        language: "rust",
+        language: "Rust",
         handler: "src/lib.rs",
         broken_line: "fn broken( {",
         compiler_error: "error: ",
@@ -198,8 +207,8 @@ fn rust() -> Result<()> {
 #[test]
 fn go() -> Result<()> {
     check(&LanguageSetup {
-        language: "go",
-        handler: "hello.go",
+        language: "Go",
+        handler: "handlers.go",
         broken_line: "func broken( {",
         compiler_error: "syntax error",
         version: "0.0.0-2",
@@ -209,7 +218,18 @@ fn go() -> Result<()> {
 #[test]
 fn javascript() -> Result<()> {
     check(&LanguageSetup {
-        language: "javascript",
+        language: "JavaScript",
+        handler: "index.js",
+        broken_line: "const = 1;",
+        compiler_error: "index.js",
+        version: "0.1.0",
+    })
+}
+
+#[test]
+fn typescript() -> Result<()> {
+    check(&LanguageSetup {
+        language: "TypeScript",
         handler: "index.ts",
         broken_line: "const = 1;",
         compiler_error: "index.ts",
@@ -220,7 +240,7 @@ fn javascript() -> Result<()> {
 #[test]
 fn python() -> Result<()> {
     check(&LanguageSetup {
-        language: "python",
+        language: "Python",
         handler: "greeter.py",
         broken_line: "def broken(:",
         compiler_error: "SyntaxError",
@@ -231,7 +251,7 @@ fn python() -> Result<()> {
 #[test]
 fn c() -> Result<()> {
     check(&LanguageSetup {
-        language: "c",
+        language: "C",
         handler: "greeter.c",
         broken_line: "int broken( {",
         compiler_error: "error: ",

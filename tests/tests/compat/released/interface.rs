@@ -52,7 +52,11 @@ fn every_command_keeps_its_flags(commit: &'static str) -> Result<()> {
         let mut words = command.split_whitespace().chain(["-h"]);
         let program = Program::new(words.next().unwrap());
         let current = words.fold(program, Program::arg).succeeds()?;
-        let promised = promises(released)?;
+        let mut promised = promises(released)?;
+        // Since 0.3.0, a new project starts from the template `set`. Existing projects do not depend on this default.
+        if command.trim() == "new" {
+            promised.remove("--template VALUE, default: chain");
+        }
         let lost = &promised - &promises(&current)?;
         assert!(lost.is_empty(), "configurator{command} has lost {lost:?}");
         assert!(required(&current) <= required(released), "{current}");
