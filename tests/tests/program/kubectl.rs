@@ -461,7 +461,7 @@ fn namespaces_have_the_default_objects_that_clients_wait_for() -> Result<()> {
 
 #[test]
 fn the_example_for_a_shell_works() -> Result<()> {
-    let page = std::fs::read_to_string(guests::workspace().join("docs/how-to/embedded.md"))?;
+    let page = std::fs::read_to_string(guests::workspace().join("docs/how-to/testing.md"))?;
     let example = page
         .split("```sh\n")
         .nth(1)
@@ -496,7 +496,7 @@ fn the_example_for_a_shell_works() -> Result<()> {
 #[test]
 fn the_example_for_go_works() -> Result<()> {
     let folder = guests::workspace().join("tests/servers/controlplane/clients/example");
-    let page = std::fs::read_to_string(guests::workspace().join("docs/how-to/embedded.md"))?;
+    let page = std::fs::read_to_string(guests::workspace().join("docs/how-to/testing.md"))?;
     let example = page
         .split("```")
         .find_map(|block| block.strip_prefix("go\n"));

@@ -1,4 +1,4 @@
-//! The code in the migration guides comes from files that tests run.
+//! The code in the migration guide comes from files that tests run.
 
 use std::fs;
 
@@ -26,20 +26,18 @@ fn excerpts(page: &str) -> Vec<(String, String)> {
 }
 
 #[test]
-fn the_migration_guides_show_only_excerpts_of_tested_files() {
-    for tool in ["controller-runtime", "kopf", "metacontroller"] {
-        let page = format!("docs/how-to/migrate-from-{tool}.md");
-        let excerpts = excerpts(&fs::read_to_string(workspace().join(&page)).unwrap());
+fn the_migration_guide_shows_only_excerpts_of_tested_files() {
+    let page = "docs/how-to/migrate.md";
+    let excerpts = excerpts(&fs::read_to_string(workspace().join(page)).unwrap());
+    assert!(
+        excerpts.len() >= 2,
+        "{page} lacks a handler or its Configurator"
+    );
+    for (path, code) in excerpts {
+        let source = fs::read_to_string(workspace().join(&path)).unwrap_or_default();
         assert!(
-            excerpts.len() >= 2,
-            "{page} lacks a handler or its Configurator"
+            source.contains(&code),
+            "{page}: `{path}` does not contain:\n{code}"
         );
-        for (path, code) in excerpts {
-            let source = fs::read_to_string(workspace().join(&path)).unwrap_or_default();
-            assert!(
-                source.contains(&code),
-                "{page}: `{path}` does not contain:\n{code}"
-            );
-        }
     }
 }

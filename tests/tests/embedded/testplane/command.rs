@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use anyhow::Result;
 use configurator_tests::world::read;
-use configurator_tests::{endpoint, guests};
+use configurator_tests::{endpoint, guests, tutorial};
 use expect_test::expect;
 
 use crate::testplane::program::{Folder, SUBJECT, check, masked_output};
@@ -140,17 +140,24 @@ fn the_worst_verdict_decides_the_exit_code() -> Result<()> {
     Ok(())
 }
 
-fn first_example(page: &str) -> String {
+fn first_example(page: &str, heading: &str) -> String {
     let page = read(&guests::workspace().join("docs").join(page)).unwrap();
-    let (_, example) = page.split_once("```yaml\n").unwrap();
+    let section = tutorial::section(&page, heading).unwrap();
+    let (_, example) = section.split_once("```yaml\n").unwrap();
     example.split("```").next().unwrap().to_owned()
 }
 
 #[test]
 fn the_documented_fault_and_load_examples_pass() {
     let folder = Folder::new();
-    folder.write("lost.yaml", &first_example("how-to/faults.md"));
-    folder.write("rollouts.yaml", &first_example("how-to/load-testing.md"));
+    folder.write(
+        "lost.yaml",
+        &first_example("how-to/testing.md", "Inject a fault"),
+    );
+    folder.write(
+        "rollouts.yaml",
+        &first_example("how-to/load-testing.md", "Write a load"),
+    );
     let configurator =
         guests::workspace().join("configurators/disruption-budget/configurator.yaml");
     check(
@@ -169,7 +176,7 @@ fn the_documented_fault_and_load_examples_pass() {
 
 #[test]
 fn the_first_example_of_the_documentation_tests_a_configurator() -> Result<()> {
-    let example = first_example("how-to/testing.md");
+    let example = first_example("how-to/testing.md", "Write a first test");
     let folder = Folder::new();
     std::fs::write(folder.path().join("budget.yaml"), example)?;
     let configurator =

@@ -131,8 +131,11 @@ fn the_readme_the_guide_and_the_module_manifests_need_no_other_file() -> Result<
         .args("-f operator.yaml --until-settled")
         .succeeds()?;
 
-    let guide = tutorial::blocks(&tutorial::page("docs/how-to/source.md")?, "yaml");
-    let scenario = guide.strip_prefix(operator.trim()).unwrap();
+    let guide = tutorial::page("docs/how-to/languages.md")?;
+    let guide = tutorial::section(&guide, "An operator in one file")?;
+    assert_eq!(tutorial::blocks(&guide, "yaml").trim(), operator.trim());
+    let scenarios = tutorial::page("docs/how-to/scenarios.md")?;
+    let scenario = tutorial::blocks(&tutorial::section(&scenarios, "Write a scenario")?, "yaml");
     fs::create_dir(release.0.path().join("scenarios"))?;
     fs::write(release.0.path().join("scenarios/greets.yaml"), scenario)?;
     let simulated = Program::new("simulate").arg(release.0.path());
