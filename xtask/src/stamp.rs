@@ -6,8 +6,14 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use sha2::{Digest as _, Sha256};
 
-/// The folders that tools create beside the sources.
-const IGNORED: [&str; 4] = [".venv", "__pycache__", "node_modules", "target"];
+/// The folders that tools create beside the sources, and the page in `wit/`.
+const IGNORED: [&str; 5] = [
+    ".venv",
+    "__pycache__",
+    "node_modules",
+    "protocol.md",
+    "target",
+];
 
 /// A file that records the digest of the inputs of the last successful build.
 pub struct Stamp {
@@ -81,6 +87,7 @@ mod tests {
         fs::write(path("src/a.py"), "1")?;
         assert!(builds("")?);
         fs::create_dir(path("src/__pycache__"))?;
+        fs::write(path("src/protocol.md"), "")?;
         assert!(!builds("")?);
         fs::write(path("src/a.py"), "2")?;
         assert!(builds("")?);

@@ -151,5 +151,6 @@ mod tests {
             "configurator-sdk configurator-yaml integration-test load-test stages testplane workloads"
         );
         assert!(folder.path().join("guest-sdk/rust/wit/world.wit").is_file());
+        assert!(Sdks::get("rust/wit/protocol.md").is_none());
     }
 }

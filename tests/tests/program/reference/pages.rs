@@ -38,6 +38,7 @@ fn the_protocol_page_has_the_digest_of_the_current_contract() {
     let mut files: Vec<_> = fs::read_dir(workspace().join("wit"))
         .unwrap()
         .map(|entry| entry.unwrap().path())
+        .filter(|file| file.extension().is_some_and(|extension| extension == "wit"))
         .collect();
     files.sort();
     let contract: Vec<u8> = files
@@ -45,9 +46,9 @@ fn the_protocol_page_has_the_digest_of_the_current_contract() {
         .flat_map(|file| fs::read(file).unwrap())
         .collect();
     let digest = Digest::of(&contract).to_string();
-    let page = fs::read_to_string(workspace().join("docs/reference/protocol.md")).unwrap();
+    let page = fs::read_to_string(workspace().join("wit/protocol.md")).unwrap();
     assert!(
         page.contains(&digest),
-        "wit/ has changed: bring docs/reference/protocol.md up to date, and write {digest} at its end"
+        "wit/ has changed: bring wit/protocol.md up to date, and write {digest} at its end"
     );
 }
