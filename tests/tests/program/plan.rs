@@ -1,4 +1,4 @@
-//! `configurator plan` and `configurator undo`, on the Cluster of `docs/how-to/plan.md`.
+//! `configurator plan` and `configurator undo`, on the Cluster of `configurators/cluster`.
 
 use std::os::unix::fs::PermissionsExt as _;
 

@@ -75,7 +75,7 @@ async fn prepare_vault(cluster: &Cluster) -> Result<()> {
         "create clusterrolebinding vault --clusterrole system:auth-delegator --serviceaccount default:vault",
         "",
     );
-    let page = tutorial::page("docs/how-to/vault.md")?;
+    let page = tutorial::page("docs/how-to/stores.md")?;
     let policy = json!({"policy": tutorial::blocks(&page, "hcl")});
     let config = json!({
         "kubernetes_host": info.kubernetes.url,

@@ -43,13 +43,13 @@ impl Tenant {
         })
     }
 
-    /// Writes the policy from `docs/how-to/vault.md`, with this test's name as the path prefix.
+    /// Writes the policy from `docs/how-to/stores.md`, with this test's name as the path prefix.
     pub async fn policy(&self) -> Result<()> {
-        let page = std::fs::read_to_string(workspace().join("docs/how-to/vault.md"))?;
+        let page = std::fs::read_to_string(workspace().join("docs/how-to/stores.md"))?;
         let policy = page
             .split_once("```hcl\n")
             .and_then(|(_, rest)| Some(rest.split_once("```")?.0))
-            .context("docs/how-to/vault.md shows no policy")?;
+            .context("docs/how-to/stores.md shows no policy")?;
         let policy = policy.replace("/configurator/", &format!("/{}/", self.name));
         self.operator
             .write(

@@ -72,14 +72,12 @@ impl<'a> Scene<'a> {
         shell::run(&self.node.programs(), &script).unwrap()
     }
 
-    /// Runs the commands of one section of the page about uninstalling.
+    /// Runs the commands of one documented step of uninstalling.
     #[track_caller]
     pub fn follow(&self, heading: &str) {
-        let page = tutorial::page("docs/how-to/uninstall.md").unwrap();
-        let section = page
-            .split("\n## ")
-            .find(|section| section.starts_with(heading));
-        self.shell(&tutorial::blocks(section.unwrap(), "sh"));
+        let page = tutorial::page("docs/how-to/operate.md").unwrap();
+        let section = tutorial::section(&page, heading).unwrap();
+        self.shell(&tutorial::blocks(&section, "sh"));
     }
 
     /// Returns the arguments with which Helm installs or upgrades the chart.
