@@ -1,7 +1,7 @@
-//! The tutorials that need no cluster. The tests in `walkthrough.rs` run the pages `first-handler-*.md`.
+//! The tutorials and scripts that need no cluster. The tests in `walkthrough.rs` run `first-operator.md`.
 
 use anyhow::Result;
-use configurator_tests::tutorial::check;
+use configurator_tests::tutorial::{check, check_text};
 
 #[test]
 fn the_flow_tutorial_works() -> Result<()> {
@@ -9,11 +9,13 @@ fn the_flow_tutorial_works() -> Result<()> {
 }
 
 #[test]
-fn the_object_graph_tutorial_works() -> Result<()> {
-    check("first-object-graph").map(drop)
+fn a_set_is_created_in_order_repaired_pruned_and_deleted() -> Result<()> {
+    let script = include_str!("scripts/set-lifecycle.md");
+    check_text("", "set-lifecycle", script).map(drop)
 }
 
 #[test]
-fn the_quota_tutorial_works() -> Result<()> {
-    check("namespace-quotas").map(drop)
+fn only_the_namespaces_of_teams_get_a_quota() -> Result<()> {
+    let script = include_str!("scripts/namespace-quotas.md");
+    check_text("", "namespace-quotas", script).map(drop)
 }
