@@ -1,11 +1,12 @@
 //! The tutorials and scripts that need no cluster. The tests in `walkthrough.rs` run `first-operator.md`.
 
 use anyhow::Result;
-use configurator_tests::tutorial::{check, check_text};
+use configurator_tests::tutorial::{check_text, page, section};
 
 #[test]
 fn the_flow_tutorial_works() -> Result<()> {
-    check("first-flow").map(drop)
+    let text = section(&page("docs/how-to/machines.md")?, "Try a flow")?;
+    check_text("", "first-flow", &text).map(drop)
 }
 
 #[test]

@@ -6,8 +6,8 @@ use std::process::Command;
 
 use anyhow::{Result, ensure};
 use configurator_tests::configurator::scripted;
-use configurator_tests::guests;
 use configurator_tests::program::{Running, target_path};
+use configurator_tests::{guests, tutorial};
 use expect_test::{Expect, expect};
 use serde_json::json;
 
@@ -62,9 +62,11 @@ fn the_custom_sink_executes_the_granted_requests_of_a_handler() -> Result<()> {
 }
 
 #[test]
-fn the_page_shows_the_custom_sink_in_full() -> Result<()> {
+fn the_page_shows_the_sink_of_the_example() -> Result<()> {
     let text = fs::read_to_string(guests::workspace().join("examples/custom-sink.rs"))?;
-    let page = fs::read_to_string(guests::workspace().join("docs/how-to/extensions.md"))?;
-    assert!(page.contains(&text), "copy the example into the page");
+    let page = tutorial::page("docs/how-to/embed-the-host.md")?;
+    let shown = tutorial::blocks(&tutorial::section(&page, "Write the sink")?, "rust");
+    assert!(shown.contains("impl Sink"), "the page shows no sink");
+    assert!(text.contains(&shown), "copy the example into the page");
     Ok(())
 }

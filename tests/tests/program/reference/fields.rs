@@ -13,13 +13,6 @@ const END: &str = "<!-- fields: end -->\n";
 /// A heading, the kind, and the object whose fields are listed: `[]` stands for the items of a list, `{}` for the values of a map.
 type Section<'a> = (&'a str, &'a str, &'a str);
 
-/// Checks a page against the schemas. With `UPDATE_EXPECT=1`, regenerates its reference.
-#[track_caller]
-fn check(page: &str, sections: &[Section<'_>]) {
-    let generated: String = sections.iter().map(section).collect();
-    check_generated(&format!("docs/reference/{page}"), [BEGIN, END], &generated);
-}
-
 /// Returns the JSON pointer of an object in the schema.
 fn pointer(path: &str) -> String {
     path.split('.')
@@ -98,65 +91,63 @@ fn type_of(field: &Value) -> String {
     }
 }
 
-#[test]
-fn the_documented_fields_of_a_machine_match_its_schema() {
+fn machine_sections() -> String {
     let machine = |heading, path| (heading, "Configurator", path);
-    check(
-        "phase-machine.md",
-        &[
-            machine("spec.machine", "spec.machine"),
-            machine("spec.machine.state", "spec.machine.state"),
-            machine("spec.machine.phases", "spec.machine.phases[]"),
-            machine(
-                "spec.machine.phases.events",
-                "spec.machine.phases[].events[]",
-            ),
-            machine(
-                "A node: spec.machine.phases.serial, spec.machine.phases.parallel",
-                "spec.machine.phases[].serial[]",
-            ),
-            machine("retry", "spec.machine.phases[].retry"),
-            machine("spec.machine.errorCodes", "spec.machine.errorCodes{}"),
-        ],
-    );
+    let sections = [
+        machine("spec.machine", "spec.machine"),
+        machine("spec.machine.state", "spec.machine.state"),
+        machine("spec.machine.phases", "spec.machine.phases[]"),
+        machine(
+            "spec.machine.phases.events",
+            "spec.machine.phases[].events[]",
+        ),
+        machine(
+            "A node: spec.machine.phases.serial, spec.machine.phases.parallel",
+            "spec.machine.phases[].serial[]",
+        ),
+        machine("retry", "spec.machine.phases[].retry"),
+        machine("spec.machine.errorCodes", "spec.machine.errorCodes{}"),
+    ];
+    sections.iter().map(section).collect()
 }
 
-#[test]
-fn the_documented_fields_of_flows_and_commands_match_their_schemas() {
+fn flow_and_command_sections() -> String {
     let command = |heading, path| (heading, "Command", path);
-    check(
-        "flows.md",
-        &[
-            (
-                "spec.machine.flows of a Configurator",
-                "Configurator",
-                "spec.machine.flows{}",
-            ),
-            ("Flow: spec", "Flow", "spec"),
-            ("Flow: spec.steps", "Flow", "spec.steps[]"),
-            command("Command: spec", "spec"),
-            command("Command: spec.configurator", "spec.configurator"),
-            command("Command: spec.target", "spec.target"),
-            command("Command: spec.signal", "spec.signal"),
-            command("Command: spec.skip", "spec.skip"),
-            command("Command: status", "status"),
-        ],
-    );
+    let sections = [
+        (
+            "spec.machine.flows of a Configurator",
+            "Configurator",
+            "spec.machine.flows{}",
+        ),
+        ("Flow: spec", "Flow", "spec"),
+        ("Flow: spec.steps", "Flow", "spec.steps[]"),
+        command("Command: spec", "spec"),
+        command("Command: spec.configurator", "spec.configurator"),
+        command("Command: spec.target", "spec.target"),
+        command("Command: spec.signal", "spec.signal"),
+        command("Command: spec.skip", "spec.skip"),
+        command("Command: status", "status"),
+    ];
+    sections.iter().map(section).collect()
 }
 
 #[test]
-fn the_documented_fields_of_configurators_policies_and_sets_match_their_schemas() {
+fn the_documented_fields_match_their_schemas() {
     let mut generated = String::new();
     for kind in ["Configurator", "ConfiguratorPolicy", "ObjectSet"] {
         let _ = writeln!(generated, "\n## {kind}");
         let schema = schema_of(kind);
         let paths = ["spec", "status"].map(|top| object_paths(top, &schema["properties"][top]));
         for path in paths.concat() {
-            // The machine has its own page.
+            // The nodes of a machine nest. Its own sections list each type once.
             if !path.starts_with("spec.machine") {
                 generated += &section(&(&format!("{kind} `{path}`"), kind, &path));
             }
         }
     }
+    generated += "\n## Machine\n";
+    generated += &machine_sections();
+    generated += "\n## Flow and Command\n";
+    generated += &flow_and_command_sections();
     check_generated("docs/reference/fields.md", [BEGIN, END], &generated);
 }

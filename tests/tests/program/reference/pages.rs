@@ -6,28 +6,29 @@ use std::fs;
 use configurator_core::fault::FaultKind;
 use configurator_guest::digest::Digest;
 use configurator_tests::guests::workspace;
+use configurator_tests::tutorial;
 
 #[test]
-fn every_kind_of_fault_has_a_page_and_every_page_a_kind() {
-    let pages: BTreeSet<String> = fs::read_dir(workspace().join("docs/errors"))
-        .unwrap()
-        .map(|entry| entry.unwrap().file_name().into_string().unwrap())
+fn every_kind_of_fault_has_a_section_and_every_section_a_kind() {
+    let page = tutorial::page("docs/reference/fault-kinds.md").unwrap();
+    let headings: BTreeSet<String> = page
+        .lines()
+        .filter_map(|line| line.strip_prefix("## "))
+        .filter(|heading| *heading != "Reactions")
+        .map(str::to_owned)
         .collect();
-    let kinds: BTreeSet<String> = FaultKind::ALL
-        .into_iter()
-        .map(|kind| format!("{kind}.md"))
-        .collect();
-    assert_eq!(pages, kinds);
+    let kinds = BTreeSet::from(FaultKind::ALL.map(|kind| kind.to_string()));
+    assert_eq!(headings, kinds);
     for kind in FaultKind::ALL {
-        let page = fs::read_to_string(workspace().join(format!("docs/errors/{kind}.md"))).unwrap();
+        let section = tutorial::section(&page, &kind.to_string()).unwrap();
         let expected = if kind.is_retryable() {
             "**Retryable:** yes"
         } else {
             "**Retryable:** no"
         };
         assert!(
-            page.contains(expected),
-            "docs/errors/{kind}.md does not say {expected}"
+            section.contains(expected),
+            "the section on {kind} does not say {expected}"
         );
     }
 }
