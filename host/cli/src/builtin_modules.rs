@@ -77,7 +77,7 @@ pub fn interpreters(folders: &[PathBuf]) -> Interpreters {
 
 /// Returns the file of an interpreter, or says how to get it.
 pub fn find_interpreter(language: SourceLanguage, folders: &[PathBuf]) -> Result<PathBuf, String> {
-    let remedy = "run `cargo xtask guests interpreters`";
+    let remedy = "install Node.js and Python and run `cargo xtask guests interpreters`";
     find(language.interpreter_file(), folders, remedy)
 }
 

@@ -28,7 +28,7 @@ pub fn vault(generator: &mut SchemaGenerator) -> Schema {
             "namespace": string("The namespace that the host sends as `X-Vault-Namespace` with the login and every request. Vault's community edition ignores it."),
             "mount": string("The mount path of the KV version 2 engine. It may contain slashes. Default: `secret`."),
             "prefix": string("The prefix of every name under the mount. Clusters that share a mount each need their own prefix, unless they should share secrets."),
-            "ca": string("The PEM file with the servers' CA. The host reads it at startup, and then trusts no other CA. Default: the system's CAs."),
+            "ca": string("The PEM file with the servers' CA. The host trusts no other CA, and notices when the file changes. Default: the system's CAs."),
             "timeout_seconds": {
                 "description": "The timeout for one request to a node, in seconds. Connecting may take at most 5 seconds of this time. Default: 10.",
                 "type": "integer",
