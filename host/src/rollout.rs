@@ -8,6 +8,7 @@ pub(crate) mod pinned_modules;
 pub(crate) mod source_code;
 
 use std::collections::{HashMap, HashSet};
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
 use configurator_core::canary::health::Symptom;
@@ -29,6 +30,10 @@ pub struct Rollout {
     /// The uids of the objects whose current attempt has reported them as failed or retrying.
     troubled: Mutex<HashSet<String>>,
 }
+
+// These traits are part of the released API. Each locked value is valid after every single assignment, so a panic cannot corrupt it.
+impl UnwindSafe for Rollout {}
+impl RefUnwindSafe for Rollout {}
 
 #[derive(Clone)]
 struct Modules {

@@ -10,7 +10,10 @@ use crate::random::random;
 /// Seals values with XChaCha20-Poly1305 under one key. The cipher binds each value to a purpose, such as the value's name in a store. The
 /// value opens only for that purpose.
 #[derive(Clone)]
-pub struct Cipher {
+pub struct Cipher(Keys);
+
+#[derive(Clone)]
+struct Keys {
     own: XChaCha20Poly1305,
     accepted: Vec<XChaCha20Poly1305>,
 }
@@ -18,16 +21,17 @@ pub struct Cipher {
 impl Cipher {
     /// Creates a cipher with this key.
     pub fn new(key: &Key) -> Self {
-        Self {
+        Self(Keys {
             own: XChaCha20Poly1305::new(key),
             accepted: Vec::new(),
-        }
+        })
     }
 
     /// Lets the cipher also open the values that this key has sealed.
+    #[doc(hidden)]
     #[must_use]
     pub fn accepting(mut self, key: &Key) -> Self {
-        self.accepted.push(XChaCha20Poly1305::new(key));
+        self.0.accepted.push(XChaCha20Poly1305::new(key));
         self
     }
 
@@ -41,7 +45,7 @@ impl Cipher {
             msg: value,
             aad: purpose.as_bytes(),
         };
-        let sealed = self.own.encrypt(&XNonce::from(nonce), payload);
+        let sealed = self.0.own.encrypt(&XNonce::from(nonce), payload);
         let sealed = sealed.map_err(|_| "cannot seal the value: it is too large".to_owned())?;
         Ok(STANDARD.encode([nonce.as_slice(), &sealed].concat()))
     }
@@ -54,7 +58,7 @@ impl Cipher {
             msg: sealed,
             aad: purpose.as_bytes(),
         };
-        let mut ciphers = std::iter::once(&self.own).chain(&self.accepted);
+        let mut ciphers = std::iter::once(&self.0.own).chain(&self.0.accepted);
         ciphers.find_map(|cipher| cipher.decrypt(&XNonce::from(*nonce), payload()).ok())
     }
 }

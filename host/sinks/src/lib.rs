@@ -17,6 +17,7 @@ pub mod warnings;
 mod blobs;
 mod compat;
 
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -93,6 +94,10 @@ pub struct Scope {
     /// The credentials for a request to a [named endpoint](AuthorizedOperation::endpoint). Only the HTTP sink itself receives them.
     pub credentials: Option<Arc<credentials::Credentials>>,
 }
+
+// These traits are part of the released API. A scope only passes on its shared values, and has no invariant that a panic can break.
+impl UnwindSafe for Scope {}
+impl RefUnwindSafe for Scope {}
 
 /// The sinks of a host.
 #[derive(Clone)]

@@ -17,7 +17,10 @@ use crate::sinks::secretstore::{STATE_KEY, Secret, SecretStore};
 
 /// The key that seals machine states. All hosts that share objects must use the same key.
 #[derive(Clone)]
-pub struct StateKey {
+pub struct StateKey(Keys);
+
+#[derive(Clone)]
+struct Keys {
     bytes: [u8; 32],
     /// The keys whose seals and encrypted values also stay valid, after a restore has brought two keys together.
     accepted: BTreeSet<[u8; 32]>,
@@ -33,20 +36,20 @@ impl StateKey {
     /// Creates a key from these bytes. Keep them secret from anyone who can write the states.
     #[must_use]
     pub fn new(bytes: [u8; 32]) -> Self {
-        Self {
+        Self(Keys {
             bytes,
             accepted: BTreeSet::new(),
-        }
+        })
     }
 
     /// Returns a copy that also accepts these keys, and all that they accept.
     pub(crate) fn accepting(&self, others: &[Self]) -> Self {
         let mut key = self.clone();
-        key.accepted.extend(
+        key.0.accepted.extend(
             others
                 .iter()
                 .flat_map(Self::all)
-                .filter(|bytes| *bytes != self.bytes),
+                .filter(|bytes| *bytes != self.0.bytes),
         );
         key
     }
@@ -55,17 +58,17 @@ impl StateKey {
     pub(crate) fn accepts(&self, other: &Self) -> bool {
         other
             .all()
-            .all(|bytes| bytes == self.bytes || self.accepted.contains(&bytes))
+            .all(|bytes| bytes == self.0.bytes || self.0.accepted.contains(&bytes))
     }
 
     fn all(&self) -> impl Iterator<Item = [u8; 32]> {
-        std::iter::once(self.bytes).chain(self.accepted.iter().copied())
+        std::iter::once(self.0.bytes).chain(self.0.accepted.iter().copied())
     }
 
     /// Returns the cipher for a purpose.
     pub(crate) fn cipher(&self, purpose: &[u8]) -> Cipher {
         let own = Cipher::new(&self.derive(purpose).into());
-        self.accepted.iter().fold(own, |cipher, bytes| {
+        self.0.accepted.iter().fold(own, |cipher, bytes| {
             cipher.accepting(&Self::new(*bytes).derive(purpose).into())
         })
     }
@@ -94,7 +97,7 @@ impl StateKey {
     fn mac(&self, parts: &[&[u8]]) -> Hmac<Sha256> {
         // HMAC pads the key with zeros to one SHA-256 block.
         let mut block = [0; 64];
-        for (to, from) in block.iter_mut().zip(self.bytes) {
+        for (to, from) in block.iter_mut().zip(self.0.bytes) {
             *to = from;
         }
         let mut mac = Hmac::<Sha256>::new((&block).into());
@@ -192,7 +195,7 @@ impl HostKey {
     /// Switches to a stored key if it accepts the current one. Returns whether the host now uses the stored key.
     pub(crate) async fn follow(&self, stored: &Secret) -> Result<bool, Fault> {
         let stored = StateKey::load(&*self.store, &stored.value).await?;
-        let is_stored = |key: &StateKey| key.bytes == stored.bytes && key.accepts(&stored);
+        let is_stored = |key: &StateKey| key.0.bytes == stored.0.bytes && key.accepts(&stored);
         let free = self.successors.iter().find(|slot| slot.get().is_none());
         if let (Some(current), Some(free)) = (self.cached(), free)
             && !is_stored(current)

@@ -20,7 +20,7 @@ impl StateKey {
         if let Some(secret) = store.get(&name).await? {
             let texts = secret.value.read::<Vec<String>>().ok();
             let accepted = texts.and_then(|texts| texts.iter().map(|text| decode(text)).collect());
-            key.accepted = accepted.ok_or_else(|| {
+            key.0.accepted = accepted.ok_or_else(|| {
                 invalid(format!(
                     "the secret {name:?} is not a list of state keys; restore it from a backup"
                 ))
@@ -31,17 +31,18 @@ impl StateKey {
 
     /// Returns the value for [`STATE_KEY`].
     pub(crate) fn document(&self) -> Result<Document, Fault> {
-        Document::of(&URL_SAFE_NO_PAD.encode(self.bytes))
+        Document::of(&URL_SAFE_NO_PAD.encode(self.0.bytes))
             .map_err(|error| invalid(error.to_string()))
     }
 
     /// Stores the keys that this key accepts.
     pub(crate) async fn save_accepted(&self, store: &dyn SecretStore) -> Result<(), Fault> {
-        if self.accepted.is_empty() {
+        if self.0.accepted.is_empty() {
             return Ok(());
         }
         let texts = Vec::from_iter(
-            self.accepted
+            self.0
+                .accepted
                 .iter()
                 .map(|bytes| URL_SAFE_NO_PAD.encode(bytes)),
         );
