@@ -92,6 +92,7 @@ impl Host {
 
     /// Returns a check for a readiness probe, in addition to [`HostReport::is_ready`] or [`Webhooks::ready`]. It names what a new replica
     /// lacks to replace another one. Once it has returned `None`, it always does.
+    #[doc(hidden)]
     pub fn first_readiness_check(
         &self,
     ) -> impl Fn() -> Option<String> + Clone + Send + Sync + use<> {
@@ -100,6 +101,7 @@ impl Host {
     }
 
     /// Returns a source of annotations for the Lease of a host without shards. They name the statuses that the host cannot keep current.
+    #[doc(hidden)]
     pub fn lease_annotations(&self) -> impl Fn() -> BTreeMap<String, String> + Send + Sync + use<> {
         let metrics = self.metrics();
         move || metrics.lapse_annotations()

@@ -17,10 +17,12 @@ pub mod machine;
 pub mod preview;
 pub mod recording;
 pub mod reseal;
+#[doc(hidden)]
 pub mod restore;
 pub mod rollout;
 pub mod run;
 pub mod shards;
+#[doc(hidden)]
 pub mod store_restore;
 pub mod tenancy;
 pub mod testplane;

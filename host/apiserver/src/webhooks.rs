@@ -17,11 +17,13 @@ pub trait Webhooks: Send + Sync {
     fn admits(&self, group: &str, kind: &str) -> bool;
 
     /// Works like [`admits`](Self::admits) for the writes of a subresource. The default is false.
+    #[doc(hidden)]
     fn admits_subresource(&self, _group: &str, _kind: &str, _subresource: &str) -> bool {
         false
     }
 
     /// Works like [`admit`](Self::admit), which the default calls, but may wait, even for requests to this server.
+    #[doc(hidden)]
     fn admit_async<'a>(
         &'a self,
         write: &'a mut Admission<'_>,

@@ -292,6 +292,7 @@ pub fn is_uid_mismatch(status: &kube::core::Status) -> bool {
 }
 
 /// Returns whether a ResourceQuota has refused a request. Only the server's message distinguishes that from a missing permission.
+#[doc(hidden)]
 #[must_use]
 pub fn exceeds_quota(fault: &Fault) -> bool {
     let reason = fault.message.split_once(" is forbidden: ");

@@ -11,6 +11,7 @@ pub mod faults;
 pub mod identification;
 pub mod impersonation;
 pub mod objects;
+#[doc(hidden)]
 pub mod race;
 pub mod reserved_secrets;
 
@@ -45,7 +46,9 @@ use tower::util::BoxCloneSyncService;
 use tower::{BoxError, ServiceBuilder, ServiceExt as _};
 use tracing::Instrument as _;
 
-pub use self::connections::{ResponseBody, Unbuffered};
+pub use self::connections::ResponseBody;
+#[doc(hidden)]
+pub use self::connections::Unbuffered;
 pub use self::error::AccessError;
 use self::renewal::Sessions;
 pub use self::retries::with_retries;

@@ -253,6 +253,7 @@ pub enum StateLocation {
 
 impl Configurator {
     /// Returns whether the Configurator has a chain or a machine. Otherwise it has only webhooks.
+    #[doc(hidden)]
     #[must_use]
     pub const fn has_runs(&self) -> bool {
         !self.phases.is_empty() || self.machine.is_some()
@@ -275,6 +276,7 @@ impl Configurator {
     }
 
     /// Returns whether Namespaces own the sets. Their deletion starts as if they had the finalizer, but they never get it.
+    #[doc(hidden)]
     #[must_use]
     pub fn has_namespace_sets(&self) -> bool {
         self.sets.is_some() && self.watch.group.is_empty() && self.watch.kind == "Namespace"

@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::request::ObjectRef;
 
 /// The time for which a replica waits if the wait protects no other replica.
-pub const PATIENCE: Duration = Duration::from_secs(60);
+const PATIENCE: Duration = Duration::from_secs(60);
 
 /// The facts about a replica that has not been ready yet.
 #[derive(Debug, Clone, Default)]

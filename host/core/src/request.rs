@@ -15,6 +15,7 @@ pub use config::{
     ConfigType, ConfigVerb,
 };
 pub use exec::ExecRequest;
+#[doc(hidden)]
 pub use inquiry::Inquiry;
 pub use kubernetes::{
     KubernetesRequest, KubernetesVerb, PatchType, Precondition, PropagationPolicy,

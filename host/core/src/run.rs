@@ -34,6 +34,7 @@ use crate::retry::Attempts;
 use crate::time::Timestamp;
 
 pub use failure::host_failure;
+#[doc(hidden)]
 pub use origin::{RunOrigin, RunTrigger};
 pub use outcome::{DepartedMember, Finish, Pause, RunEnd, RunOutcome, SetOutcome};
 pub use set::SetRequest;

@@ -49,6 +49,7 @@ pub mod bytes;
 
 pub mod source;
 
+#[doc(hidden)]
 pub mod chart;
 
 pub mod digest;

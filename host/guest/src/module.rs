@@ -69,12 +69,14 @@ impl Module {
     }
 
     /// Returns whether the module is text that an interpreter runs.
+    #[doc(hidden)]
     #[must_use]
     pub const fn is_source(&self) -> bool {
         self.pre.has_program() && self.chart().is_none()
     }
 
     /// Returns the name and the version of the Helm chart, if the module is one.
+    #[doc(hidden)]
     #[must_use]
     pub const fn chart(&self) -> Option<&ChartMetadata> {
         self.metadata.chart.as_ref()
@@ -95,6 +97,7 @@ impl Module {
     }
 
     /// Returns the secure random numbers that the module declares. A Configurator can override them.
+    #[doc(hidden)]
     #[must_use]
     pub const fn secure_random(&self) -> SecureRandom {
         match self.metadata.features.fresh_random {

@@ -121,6 +121,7 @@ impl ModulePolicy {
     }
 
     /// Sets `modules.source`.
+    #[doc(hidden)]
     #[must_use]
     pub const fn with_source(mut self, is_allowed: Option<bool>) -> Self {
         self.source = is_allowed;
@@ -236,6 +237,7 @@ impl ModulePolicies {
     ///
     /// # Errors
     /// Fails with the error of the first policy that forbids source code.
+    #[doc(hidden)]
     pub fn check_source_code(&self) -> Result<(), PolicyError> {
         self.iter()
             .try_for_each(|policy| policy.check_source_code())

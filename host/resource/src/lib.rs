@@ -45,7 +45,9 @@ pub use self::capabilities::{
 pub use self::cause::Cause;
 pub use self::chain::{BatchSpec, ChainPhaseSpec, ChainSpec};
 pub use self::cluster::{ClusterConfigurator, ClusterConfiguratorSpec};
-pub use self::definitions::{definitions, each_definition};
+pub use self::definitions::definitions;
+#[doc(hidden)]
+pub use self::definitions::each_definition;
 pub use self::deletion::{DeletionBySpec, DeletionSpec, SetsDeletionSpec};
 pub use self::endpoint::login::{
     ClientAuthentication, OAuth2Spec, ServiceAccountReference, ServiceAccountTokenSpec, SigV4Spec,
@@ -208,6 +210,7 @@ impl ConfiguratorSpec {
     }
 
     /// Returns whether the Configurator has webhooks, and neither a chain nor a machine.
+    #[doc(hidden)]
     #[must_use]
     pub const fn has_only_webhooks(&self) -> bool {
         self.webhooks.is_some() && self.chain.is_none() && self.machine.is_none()

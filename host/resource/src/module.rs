@@ -61,6 +61,7 @@ impl ModuleSpec {
     }
 
     /// Returns `source.configMap`.
+    #[doc(hidden)]
     #[must_use]
     pub fn source_config_map(&self) -> Option<&SourceConfigMapSpec> {
         self.source.as_ref()?.config_map.as_ref()
@@ -161,6 +162,7 @@ pub struct SecretReference {
 
 impl SecretReference {
     /// Returns whether the manifest omits the reference.
+    #[doc(hidden)]
     #[must_use]
     pub fn is_unset(&self) -> bool {
         *self == Self::default()

@@ -64,6 +64,7 @@ pub struct SourceConfigMapSpec {
 
 impl SourceConfigMapSpec {
     /// Returns the namespace and the name of the ConfigMap.
+    #[doc(hidden)]
     #[must_use]
     pub fn object(&self) -> ObjectRef {
         ObjectRef {

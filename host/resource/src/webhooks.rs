@@ -19,6 +19,7 @@ pub struct WebhooksSpec {
 
 impl WebhooksSpec {
     /// Returns whether the updates of a subresource call any handler.
+    #[doc(hidden)]
     #[must_use]
     pub fn covers(&self, subresource: &str) -> bool {
         self.default
@@ -86,6 +87,7 @@ impl Default for AdmissionWebhookSpec {
 
 impl AdmissionWebhookSpec {
     /// Returns whether the updates of a subresource call the handler.
+    #[doc(hidden)]
     #[must_use]
     pub fn covers(&self, subresource: &str) -> bool {
         self.subresources

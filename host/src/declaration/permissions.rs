@@ -276,6 +276,7 @@ impl Permissions {
     }
 
     /// Grants the host the permission to find the replicas of a custom kind, for a webhook that covers `scale`.
+    #[doc(hidden)]
     pub fn grant_scale_path(&mut self, configurator: &Configurator, watched: &WatchedResource) {
         let group = &configurator.watch.group;
         if group.contains('.') {
@@ -290,6 +291,7 @@ impl Permissions {
     }
 
     /// Grants the permission to read the object behind a Scale, for a webhook that covers `scale`.
+    #[doc(hidden)]
     pub fn grant_scaled_objects(&mut self, configurator: &Configurator, watched: &WatchedResource) {
         let group = &configurator.watch.group;
         for scope in watched_scopes(configurator, watched) {
@@ -436,6 +438,7 @@ impl Permissions {
     }
 
     /// Grants the permission to write the annotation by which the host recognizes a restored object. The host also works without it.
+    #[doc(hidden)]
     pub fn grant_marks(&mut self, configurator: &Configurator, watched: &WatchedResource) {
         if configurator_core::restore::Keeps::of(configurator).is_some() {
             for scope in watched_scopes(configurator, watched) {
@@ -463,6 +466,7 @@ impl Permissions {
     }
 
     /// Grants read access to the ConfigMaps with a Configurator's source code. Only the Configurator's account needs it.
+    #[doc(hidden)]
     pub fn grant_source_code(&mut self, spec: &resource::ConfiguratorSpec) {
         for map in spec
             .all_modules()
@@ -499,6 +503,7 @@ impl Permissions {
     }
 
     /// Grants read access to the Secrets that watched objects may name for endpoints.
+    #[doc(hidden)]
     pub fn grant_object_secrets(&mut self, configurator: &Configurator, watched: &WatchedResource) {
         if watched.is_namespaced
             && configurator

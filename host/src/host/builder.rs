@@ -355,6 +355,7 @@ impl HostBuilder {
     ///
     /// Turn it off only for a throwaway cluster. The host then marks no Namespace, and removes a partition as soon as it sees the deletion of
     /// its Namespace.
+    #[doc(hidden)]
     #[must_use]
     pub fn detect_restores(mut self, detects: bool) -> Self {
         self.ignores_restores = !detects;

@@ -23,6 +23,7 @@ mod reviews;
 mod route;
 pub(crate) mod scale;
 mod server;
+#[doc(hidden)]
 pub mod stanza;
 mod trust;
 mod verdict;

@@ -40,15 +40,15 @@ pub struct CanaryHealth {
     /// The canary's objects whose first attempt is in progress.
     pub running: u64,
     /// The canary's objects that fail, and were healthy before.
-    pub regressed: u64,
+    pub(crate) regressed: u64,
     /// The canary's objects that fail as they did on the stable module.
     pub broken: u64,
     /// The canary's other objects that fail. They are new to this host, or failed in another way before.
-    pub unexplained: u64,
+    pub(crate) unexplained: u64,
     /// The stable module's objects that do not fail.
-    pub stable_healthy: u64,
+    pub(crate) stable_healthy: u64,
     /// The stable module's objects that fail.
-    pub stable_failing: u64,
+    pub(crate) stable_failing: u64,
 }
 
 /// The reason why a promotion waits.

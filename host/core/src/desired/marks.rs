@@ -195,6 +195,7 @@ pub fn reserved_in(object: &Value) -> Option<&'static str> {
 }
 
 /// Returns whether the annotation [`CONFIRM_PRUNE`] of an owner lists this value.
+#[doc(hidden)]
 #[must_use]
 pub fn confirms(owner: &Value, value: &str) -> bool {
     annotation(owner, CONFIRM_PRUNE)

@@ -57,6 +57,7 @@ impl FieldPath {
     ///
     /// # Errors
     /// Fails if the path is invalid or has a wildcard.
+    #[doc(hidden)]
     pub fn parse(text: &str) -> Result<Self, String> {
         let path = Projection::parse(&[text]).map_err(|error| error.to_string())?;
         if text.contains('*') {

@@ -75,6 +75,7 @@ pub struct WebIdentity {
 
 impl SigV4 {
     /// Returns whether the service follows the rules of S3, where a path is the key of an object.
+    #[doc(hidden)]
     #[must_use]
     pub fn is_s3(&self) -> bool {
         matches!(
@@ -85,6 +86,7 @@ impl SigV4 {
 }
 
 /// Returns whether a text can be the name of a region or a service in a signature.
+#[doc(hidden)]
 #[must_use]
 pub fn is_aws_name(name: &str) -> bool {
     (1..=63).contains(&name.len())
@@ -95,6 +97,7 @@ pub fn is_aws_name(name: &str) -> bool {
 
 impl Login {
     /// Returns the Secret with the credential.
+    #[doc(hidden)]
     #[must_use]
     pub fn secret(&self) -> Option<&ObjectRef> {
         match self {
@@ -123,7 +126,7 @@ impl Login {
     }
 
     /// Returns the region of a signature.
-    pub fn region_mut(&mut self) -> Option<&mut String> {
+    pub(crate) fn region_mut(&mut self) -> Option<&mut String> {
         match self {
             Self::SigV4(login) => Some(&mut login.region),
             _ => None,
@@ -149,11 +152,12 @@ impl Login {
 
     /// Returns the URL at which the host logs in.
     #[must_use]
-    pub fn token_url(&self) -> Option<&str> {
+    pub(crate) fn token_url(&self) -> Option<&str> {
         Some(&self.token_server()?.url)
     }
 
     /// Returns whether the host obtains a token, which may go only to a server that the Configurator fixes.
+    #[doc(hidden)]
     #[must_use]
     pub fn needs_fixed_server(&self) -> bool {
         matches!(self, Self::ServiceAccountToken(_)) || self.token_server().is_some()
@@ -162,12 +166,14 @@ impl Login {
 
 impl Endpoint {
     /// Returns the server at which the host logs in.
+    #[doc(hidden)]
     #[must_use]
     pub fn token_server(&self) -> Option<&TokenServer> {
         self.login.as_ref()?.token_server()
     }
 
     /// Returns the ServiceAccount whose tokens the host requests.
+    #[doc(hidden)]
     #[must_use]
     pub fn token_account(&self) -> Option<&ServiceAccount> {
         match self.login.as_ref()? {

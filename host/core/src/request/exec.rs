@@ -62,17 +62,21 @@ impl Default for ExecRequest {
 
 impl ExecRequest {
     /// The name of the reserved extension.
+    #[doc(hidden)]
     pub const EXTENSION: &str = "configurator.dev/exec";
     /// The timeout of a request that sets none. It exceeds the 30 s after which an API server reports an unreachable node.
+    #[doc(hidden)]
     pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 
     /// Returns the first element of the command.
+    #[doc(hidden)]
     #[must_use]
     pub fn program(&self) -> &str {
         self.command.first().map_or("", String::as_str)
     }
 
     /// Returns the number of bytes to keep of each output stream.
+    #[doc(hidden)]
     #[must_use]
     pub fn limit(&self) -> usize {
         usize::try_from(self.limit_bytes.unwrap_or(DEFAULT_LIMIT_BYTES)).unwrap_or(usize::MAX)
@@ -82,6 +86,7 @@ impl ExecRequest {
     ///
     /// # Errors
     /// Fails with [`FaultKind::ResourceMutation`] if `check` is set and the exit code is not 0.
+    #[doc(hidden)]
     pub fn respond(
         &self,
         exit_code: i32,

@@ -49,6 +49,7 @@ impl KubernetesRequest {
     }
 
     /// Returns whether the request may change something. A review changes nothing, although its verb is `create`.
+    #[doc(hidden)]
     #[must_use]
     pub fn is_mutating(&self) -> bool {
         self.verb.is_mutating() && self.inquiry().is_none()

@@ -52,12 +52,14 @@ pub struct RunOrigin {
 
 impl Run {
     /// Returns the origin for each of the [members](Self::members), in their order.
+    #[doc(hidden)]
     pub fn origins(&self) -> impl Iterator<Item = RunOrigin> {
         let members = self.members.iter();
         members.map(|member| self.origins.get(&member.uid).cloned().unwrap_or_default())
     }
 
     /// Sets the origin for each of the [members](Self::members), in their order.
+    #[doc(hidden)]
     pub fn set_origins(&mut self, origins: impl IntoIterator<Item = RunOrigin>) {
         let uids = self.members.iter().map(|member| member.uid.clone());
         self.origins = uids.zip(origins).collect();

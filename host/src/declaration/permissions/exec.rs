@@ -8,6 +8,7 @@ use super::{Permissions, Scope};
 impl Permissions {
     /// Grants the permissions for a Configurator's `exec` rules. In `host_namespace`, the host also reads a Pod to check that it is not
     /// its own.
+    #[doc(hidden)]
     pub fn grant_exec(&mut self, configurator: &Configurator, host_namespace: Option<&str>) {
         let owner = configurator.key.to_string();
         for (index, rule) in configurator.capabilities.exec.iter().enumerate() {
