@@ -146,3 +146,32 @@ impl fmt::Debug for Interpreters {
         f.debug_struct("Interpreters").finish_non_exhaustive()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(configurator_tiers::cases(200, 20_000)))]
+
+        #[test]
+        fn a_source_survives_encoding_and_a_cut_or_extended_one_is_refused(
+            files in prop::collection::vec(any::<(String, String)>(), 1..4),
+            at in any::<prop::sample::Index>(),
+            byte in any::<u8>(),
+        ) {
+            let source = Source { language: SourceLanguage::Python, files };
+            let mut bytes = source.encode().to_vec();
+            let at = at.index(bytes.len());
+            prop_assert_eq!(Source::decode(&bytes), Some(source));
+            prop_assert_eq!(Source::decode(&bytes[..at]), None);
+            prop_assert_eq!(Source::decode(&[&bytes[..], &[byte][..]].concat()), None);
+            bytes[at] = byte;
+            if let Some(changed) = Source::decode(&bytes) {
+                prop_assert_eq!(Source::decode(&changed.encode()), Some(changed));
+            }
+        }
+    }
+}

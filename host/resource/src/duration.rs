@@ -67,6 +67,8 @@ fn length_of(mut text: &str) -> Option<time::Duration> {
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+
     use super::*;
 
     #[test]
@@ -84,5 +86,24 @@ mod tests {
             assert!(parse(text).is_err(), "{text}");
         }
         assert_eq!(parse("99999999999999999999h1s").unwrap(), MAX);
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(configurator_tiers::cases(200, 20_000)))]
+
+        #[test]
+        fn a_duration_is_the_sum_of_its_parts_and_an_edit_keeps_the_limit(
+            (hours, millis) in (0_u64..100_000, 0_u64..100_000),
+            at in any::<prop::sample::Index>(),
+            edit in "[-+.0-9eµnsmh ]{1,3}|[0-9]{1,30}",
+        ) {
+            let mut text = format!("{hours}h{millis}ms");
+            prop_assert_eq!(length_of(&text), Some(time::Duration::from_millis(hours * 3_600_000 + millis)));
+            text.insert_str(at.index(text.len() + 1), &edit);
+            if let Ok(duration) = parse(&text) {
+                prop_assert!(time::Duration::from(duration) <= MAX);
+                prop_assert_eq!(duration.is_negative(), text.starts_with('-'));
+            }
+        }
     }
 }

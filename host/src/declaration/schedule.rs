@@ -169,6 +169,8 @@ impl Calendar for CronCalendar {
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+
     use super::*;
 
     fn checked(cron: &str, zone: &str) -> Result<Schedule, DeclarationError> {
@@ -247,6 +249,28 @@ mod tests {
         ] {
             let error = checked(cron, zone).unwrap_err().to_string();
             assert!(error.contains(part), "{cron}: {error}");
+        }
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(configurator_tiers::cases(100, 5_000)))]
+
+        #[test]
+        fn an_edited_schedule_is_refused_or_ticks_forward(
+            valid in prop::sample::select(vec!["5/15 2 * * *", "0 0 *,5 1-6 MON", "0 ? L * 1/2", "@every 1h30m"]),
+            at in any::<prop::sample::Index>(),
+            edit in "[-*/,?#LWé 0-9]{0,2}|[-,/][0-9]{1,2}",
+            now in 0_i64..4_000_000_000_000,
+        ) {
+            let mut cron = valid.to_owned();
+            cron.insert_str(at.index(cron.len() + 1), &edit);
+            if let Ok(schedule) = checked(&cron, "UTC") {
+                let calendar = CronCalendar::parse(&schedule).unwrap();
+                let after = |millis| calendar.next_after(Timestamp::from_millis(millis)).unwrap().as_millis();
+                let next = after(now);
+                prop_assert!(next > now);
+                prop_assert_eq!(after(next - 1), next);
+            }
         }
     }
 }

@@ -174,6 +174,8 @@ fn exceeds_only_counts(message: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+
     use super::*;
 
     fn key() -> MemberKey {
@@ -230,5 +232,19 @@ mod tests {
             text.contains(r#"[bind, escalate], namespaces: ["shop"]"#) && text.ends_with(message),
             "{text}"
         );
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(configurator_tiers::cases(100, 5_000)))]
+
+        #[test]
+        fn an_explanation_of_any_value_is_short_and_keeps_the_field_and_the_cause(
+            value in r#"([\[\]{}":\\ ]|ä{1,90}|Invalid value: ){0,30}"#,
+        ) {
+            let message = format!("spec.a: Invalid value: {value}: is wrong");
+            let text = Refusal::Invalid.explain(&key(), &message, true, false);
+            prop_assert!(text.starts_with("spec.a: ") && text.ends_with(": is wrong"), "{}", text);
+            prop_assert!(text.len() <= 2 * KEPT_END + " … ".len());
+        }
     }
 }

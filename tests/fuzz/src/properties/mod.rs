@@ -2,12 +2,19 @@
 
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
+pub mod endpoints;
 pub mod field_paths;
+pub mod helmignore;
 pub mod json;
+pub mod no_proxy;
+pub mod patterns;
 pub mod protobuf;
 pub mod quantities;
+pub mod redaction;
+pub mod responses;
 pub mod selectors;
 pub mod state;
+pub mod yaml;
 
 use serde_json::Value;
 

@@ -173,3 +173,26 @@ fn first_letters(text: &str) -> Option<&str> {
     text.split(|character: char| !character.is_alphanumeric())
         .find(|part| !part.is_empty())
 }
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(configurator_tiers::cases(100, 5_000)))]
+
+        #[test]
+        fn a_failure_after_output_has_an_unknown_outcome_and_shows_no_argument(
+            before in "(dial tcp|executable file|psql|[ é\"',:]|a{300}){0,12}",
+            quote in prop::sample::select(vec!["psql hunter2", r#"["psql","hunter2"]"#, "/exec?command=psql&command=hunter2"]),
+        ) {
+            let request = ExecRequest { command: vec!["psql".into(), "hunter2".into()], ..ExecRequest::default() };
+            let status = Status { message: Some(format!("{before} {quote}")), ..Status::default() };
+            let fault = exit_code(&request, status, true).unwrap_err();
+            prop_assert_eq!(fault.kind, FaultKind::OutcomeUnknown);
+            prop_assert!(!fault.message.contains("hunter2"), "{}", fault.message);
+        }
+    }
+}
