@@ -1,4 +1,4 @@
-# Publishes a release for each version tag. A manual run only builds. See docs/appendix/releasing.md.
+# Publishes a release for each version tag. A manual run only builds. See RELEASING.md.
 name: Release
 
 on:

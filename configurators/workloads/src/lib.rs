@@ -1,7 +1,7 @@
 //! The workload controllers of Kubernetes, a scheduler and a kubelet, simulated for tests.
 //!
 //! Each handler is the only step of a pipeline. It reads the related objects, and then returns the requests of one reconcile. It keeps no
-//! state outside the API, so you can kill the host at any time. `docs/how-to/workloads.md` lists the differences from a real cluster.
+//! state outside the API, so you can kill the host at any time. `docs/how-to/testing.md` lists the differences from a real cluster.
 
 mod api;
 mod history;

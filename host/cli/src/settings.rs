@@ -48,12 +48,12 @@ pub struct Settings {
     /// Create the ServiceAccount `default` and the ConfigMap `kube-root-ca.crt` in each namespace of the embedded API. You cannot combine
     /// this setting with `kubeconfig`.
     pub namespace_defaults: bool,
-    /// [Simulate Nodes and workloads](../how-to/workloads.md) on the embedded API. Implies `namespace_defaults`. You cannot combine this
+    /// [Simulate Nodes and workloads](../how-to/testing.md#simulate-workloads) on the embedded API. Implies `namespace_defaults`. You cannot combine this
     /// setting with `kubeconfig`.
     pub workloads: bool,
     /// The address of the [metrics](metrics.md) and [health](program.md#health) endpoints.
     pub metrics_listen: Option<SocketAddr>,
-    /// The Unix socket for [`plan` and `undo`](../how-to/plan.md#reach-the-host). Defaults to `admin.sock` in `data_dir`, if that is set.
+    /// The Unix socket for [`plan` and `undo`](../how-to/rollouts.md#reach-the-host). Defaults to `admin.sock` in `data_dir`, if that is set.
     pub admin_socket: Option<PathBuf>,
     /// The folders to search for modules, in order, as a list or a colon-separated string. The host then searches the folders of manifests
     /// that contain a Configurator. If both lists are empty, it searches the current folder.
@@ -82,7 +82,7 @@ pub struct Settings {
     /// A label selector, such as `tier=gold,stage in (test,live),!old`. The host runs only the ClusterConfigurators that match it, and the
     /// Configurators in namespaces that match it. Default: all. Requires `sharding.shards` and `sharding.name`.
     pub selector: Option<String>,
-    /// The settings for using [Vault](../how-to/vault.md) as the secret store.
+    /// The settings for using [Vault](../how-to/stores.md#vault) as the secret store.
     #[serde(default, skip_serializing)]
     #[schemars(schema_with = "crate::schema::settings::vault")]
     pub vault: Option<VaultOptions>,
@@ -91,19 +91,19 @@ pub struct Settings {
     pub secret_key_file: Option<PathBuf>,
     /// The key of the embedded secret store, in Base64. Takes precedence over `secret_key_file`.
     pub secret_key: Option<String>,
-    /// The settings for the [registries](modules.md#registries) that the host pulls modules from.
+    /// The settings for the [registries](../how-to/rollouts.md#registries) that the host pulls modules from.
     pub registries: RegistrySettings,
-    /// The folder for [copies of modules](modules.md#sources), which the host uses when a source is unavailable. Defaults to
+    /// The folder for [copies of modules](../how-to/rollouts.md#sources), which the host uses when a source is unavailable. Defaults to
     /// `~/.cache/configurator/copies`.
     pub module_copies: Option<PathBuf>,
-    /// The folder in which the host [records every run](../how-to/recordings.md) for replay. If unset, the host records only Configurators
+    /// The folder in which the host [records every run](../how-to/debug-a-handler.md#record-the-run) for replay. If unset, the host records only Configurators
     /// that request it, in the data folder.
     pub record: Option<PathBuf>,
     /// The maximum size of the recordings folder. New recordings evict the oldest.
     pub max_recordings_size: ByteSize,
     /// The number of seconds after which the host removes a recording. An idle host may remove it up to ten minutes late.
     pub max_recording_age_seconds: u64,
-    /// Let tests [inject faults](../how-to/faults.md) into the requests of Configurators. Implies `allow_measurements`.
+    /// Let tests [inject faults](../how-to/testing.md#inject-a-fault) into the requests of Configurators. Implies `allow_measurements`.
     pub allow_faults: bool,
     /// Let tests count the requests of Configurators and [measure load](../how-to/load-testing.md). Configurators then do not share
     /// watches.
@@ -133,11 +133,11 @@ pub struct Settings {
     /// status fails the run.
     pub max_status_size: ByteSize,
     /// The maximum number of pending Commands per Configurator. A Command is pending while the Configurator does not select its object. The
-    /// host refuses further [Commands](flows.md#control).
+    /// host refuses further [Commands](../how-to/machines.md#control).
     pub max_pending_commands: usize,
     /// The number of seconds after which the host deletes finished Commands and refuses pending Commands. 0 means never.
     pub command_ttl_seconds: u64,
-    /// The number of seconds for which the [machine states](phase-machine.md#where-the-state-is) of a deleted Configurator stay valid for a
+    /// The number of seconds for which the [machine states](../how-to/machines.md#where-the-state-is) of a deleted Configurator stay valid for a
     /// new one with the same name. 0 disables retention.
     pub state_retention_seconds: u64,
     /// The number of seconds for which the host keeps a
@@ -165,7 +165,7 @@ pub struct Settings {
     /// The total [memory for responses](program.md#memory) to runs in progress. Defaults to an eighth of the process's memory limit, and at
     /// least `80Mi`.
     pub response_memory: Option<ByteSize>,
-    /// The total [memory for cached objects](../how-to/cache.md#memory). Defaults to an eighth of the process's memory limit, and at least
+    /// The total [memory for cached objects](../how-to/reads.md#memory). Defaults to an eighth of the process's memory limit, and at least
     /// `32Mi`.
     pub read_cache_memory: Option<ByteSize>,
     /// The maximum number of modules that the host [compiles](program.md#compilation) concurrently, each in its own process.

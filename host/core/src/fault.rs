@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::request::SinkName;
 
-/// The category of a fault, shared by all sinks (the parts of the host that execute requests). Each kind has a page in `docs/errors/`.
+/// The category of a fault, shared by all sinks (the parts of the host that execute requests). Each kind has a section in `docs/reference/fault-kinds.md`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum FaultKind {

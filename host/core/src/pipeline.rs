@@ -1,4 +1,4 @@
-//! Pipelines: handlers that edit one plan, one after another, before the host executes it. `docs/reference/protocol.md` §22 has the rules.
+//! Pipelines: handlers that edit one plan, one after another, before the host executes it. `wit/protocol.md` §22 has the rules.
 
 pub(crate) mod draft;
 

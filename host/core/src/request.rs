@@ -206,7 +206,7 @@ pub struct Request {
     pub is_declarative: bool,
     /// The group name. The results of a group arrive together as one array.
     pub group_by: Option<String>,
-    /// True if the host is not ready until this request has settled (see `docs/reference/protocol.md`, section 10).
+    /// True if the host is not ready until this request has settled (see `wit/protocol.md`, section 10).
     pub bootstrap_dep: bool,
     /// The object of a batch to which the host attributes a failure.
     pub of: Option<ObjectRef>,

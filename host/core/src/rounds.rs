@@ -1,4 +1,4 @@
-//! Straight-line handlers, which suspend until the host has answered their requests. `docs/reference/protocol.md` §24 has the rules.
+//! Straight-line handlers, which suspend until the host has answered their requests. `wit/protocol.md` §24 has the rules.
 //!
 //! A *round* is a suspended call together with its requests.
 

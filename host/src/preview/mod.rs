@@ -1,4 +1,4 @@
-//! Previews the changes that a Configurator would make, and undoes the last change of a desired set. See `docs/how-to/plan.md` for usage.
+//! Previews the changes that a Configurator would make, and undoes the last change of a desired set. See `docs/how-to/rollouts.md` for usage.
 //!
 //! A preview calls the real handlers and checks their output as a run does. It executes reads, sends Kubernetes writes as dry runs, keeps
 //! store writes in memory, and sends nothing to HTTP endpoints or extensions. It bypasses [decorated

@@ -1,7 +1,7 @@
 //! The host-side support for IntegrationTests and LoadTests.
 //!
 //! Their controllers are ordinary Configurators that use the modules in `configurators/integration-test` and `configurators/load-test`. For
-//! faults and measurements, they call two extensions that [`TestSupport`] adds to a host. `docs/how-to/faults.md` describes both.
+//! faults and measurements, they call two extensions that [`TestSupport`] adds to a host. `docs/how-to/testing.md` describes both.
 
 mod kind;
 #[cfg(feature = "test-support")]

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! serde-saphyr's parser handles the syntax. Its deserializer has no options for kubectl's numbers, keys and merges, so this crate builds
-//! the values from the parser's events. `docs/reference/manifest-files.md` describes the rules.
+//! the values from the parser's events. `docs/reference/program.md` describes the rules.
 
 mod deserializer;
 mod encoding;

@@ -1,4 +1,4 @@
-//! `cargo xtask release`. `docs/appendix/releasing.md` describes the artifacts.
+//! `cargo xtask release`. `RELEASING.md` describes the artifacts.
 
 mod archive;
 mod chart;

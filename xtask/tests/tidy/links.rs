@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use expect_test::expect;
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
+use regex::Regex;
 
 use crate::{files, workspace};
 
@@ -86,6 +87,23 @@ fn every_link_resolves() {
         }
     }
     assert!(report.is_empty(), "{report}");
+}
+
+#[test]
+fn the_pages_that_messages_and_comments_name_exist() {
+    let name = Regex::new(r"[^/\w](docs/[\w/-]+\.md)(?:#([\w-]+))?").unwrap();
+    let folders = ["configurators", "deploy", "examples", "guest-sdk", "host"];
+    for file in folders
+        .iter()
+        .flat_map(|folder| files(&workspace().join(folder)))
+    {
+        for found in name.captures_iter(&String::from_utf8_lossy(&fs::read(&file).unwrap())) {
+            let exists = fs::read_to_string(workspace().join(&found[1])).is_ok_and(|page| {
+                (found.get(2)).is_none_or(|anchor| anchors(&page).contains(anchor.as_str()))
+            });
+            assert!(exists, "{} names{}", file.display(), &found[0]);
+        }
+    }
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! The file that an export writes. `docs/reference/store-archive.md` describes its format.
+//! The file that an export writes. `docs/how-to/stores.md` describes its format.
 
 use std::collections::BTreeMap;
 use std::io::Read as _;

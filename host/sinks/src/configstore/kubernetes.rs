@@ -1,4 +1,4 @@
-//! The host's own records in Kubernetes Secrets. `docs/explanation/cluster-store.md` describes the design.
+//! The host's own records in Kubernetes Secrets. `docs/how-to/stores.md` describes the design.
 //!
 //! A record carries the *term* of its last writer: the [`Fence`] that this host held. A host that finds another term confirms that its own
 //! fence is current, and then replaces the version of the record that it read. A new holder raises its fence before it stamps a record. An

@@ -124,7 +124,7 @@ fn refuses_null(response: &RawResponse) -> bool {
     text(&response.body, "/message").contains(r#"Invalid value: "null""#)
 }
 
-/// Removes the deliberate differences that docs/how-to/embedded.md lists, and masks allocated values.
+/// Removes the deliberate differences that docs/how-to/testing.md lists, and masks allocated values.
 fn comparable(mut object: Value) -> Value {
     let kind = text(&object, "/kind").to_owned();
     object["metadata"]["managedFields"].take();

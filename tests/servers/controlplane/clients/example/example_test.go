@@ -1,4 +1,4 @@
-// The example of docs/how-to/embedded.md.
+// The example of docs/how-to/testing.md.
 package example
 
 import (
