@@ -99,7 +99,7 @@ func nest(path, text string) (nested map[string]any, err error) {
 	const escapedDot = "\x00"
 	var value any = text
 	for _, key := range slices.Backward(strings.Split(strings.ReplaceAll(path, `\.`, escapedDot), ".")) {
-		if key == "" || strings.ContainsAny(key, "[]") {
+		if key == "" || strings.ContainsAny(key, "[]") || strings.Contains(path, escapedDot) {
 			return nil, fmt.Errorf("the targetPath %q is invalid; use keys with dots between them, and no index", path)
 		}
 		nested = map[string]any{strings.ReplaceAll(key, escapedDot, "."): value}
