@@ -331,6 +331,28 @@ fn the_host_imports_its_modules_from_their_folders() {
 }
 
 #[test]
+fn the_modules_of_the_host_follow_the_documented_layers() {
+    let page = fs::read_to_string(workspace().join("ARCHITECTURE.md")).unwrap();
+    let table = page.split_once("| layer |").unwrap().1;
+    let rows = Vec::from_iter(table.lines().take_while(|row| !row.is_empty()));
+    let row_of = |module: &str| {
+        let names = [format!("`{module}/`"), format!("`{module}.rs`")];
+        (rows.iter()).position(|row| names.iter().any(|name| row.contains(name)))
+    };
+    for (path, text) in sources("host/src") {
+        let module = path.split(['/', '.']).nth(2).unwrap();
+        if matches!(module, "lib" | "controller") {
+            continue;
+        }
+        let own = row_of(module).unwrap_or_else(|| panic!("no layer has {module}"));
+        for imported in imported_modules(&text) {
+            let is_below = row_of(&imported).is_none_or(|row| row >= own);
+            assert!(is_below, "{path} imports {imported}");
+        }
+    }
+}
+
+#[test]
 fn log_targets_omit_the_private_folders() {
     // A filter such as `configurator_host::executor=debug` names the public path, but the default target has the folder.
     let logs = Regex::new(r"\b(trace|debug|info|warn|error|\w+_span)!\(\s*(.*)").unwrap();
