@@ -93,7 +93,7 @@ pub struct Settings {
     pub secret_key: Option<String>,
     /// The settings for the [registries](../how-to/rollouts.md#registries) that the host pulls modules from.
     pub registries: RegistrySettings,
-    /// The folder for [copies of modules](../how-to/rollouts.md#sources), which the host uses when a source is unavailable. Defaults to
+    /// The folder for [copies of modules](../how-to/rollouts.md#copies), which the host uses when a source is unavailable. Defaults to
     /// `~/.cache/configurator/copies`.
     pub module_copies: Option<PathBuf>,
     /// The folder in which the host [records every run](../how-to/debug-a-handler.md#record-the-run) for replay. If unset, the host records only Configurators
