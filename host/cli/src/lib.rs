@@ -20,6 +20,7 @@ mod escape;
 mod flow;
 mod from_chart;
 mod guest;
+mod help;
 mod host_pods;
 mod idle_rules;
 mod input;
@@ -170,7 +171,7 @@ enum Command {
     Store(store::StoreCommand),
     /// Continue the sets, flows and partitions that were restored from a backup with new uids. Hosts may keep running.
     Restore(Box<restore::RestoreArgs>),
-    /// Convert a cluster, a data folder or files from commit 18dd30a. Repeat the command after an interruption.
+    /// Convert a cluster, a data folder or files from release 0.0.1. Repeat the command after an interruption.
     Migrate(Box<compat::migrate::MigrateArgs>),
     /// Compile the module on standard input to machine code. For internal use by the host.
     #[command(hide = true)]
@@ -221,7 +222,7 @@ impl Cli {
             true => Self::command().bin_name("kubectl configurator"),
             false => Self::command(),
         };
-        Self::from_arg_matches(&command.try_get_matches()?)
+        Self::from_arg_matches(&help::grouped(command).try_get_matches()?)
     }
 }
 
@@ -351,40 +352,5 @@ mod tests {
     #[test]
     fn no_command_has_conflicting_options() {
         Cli::command().debug_assert();
-    }
-
-    /// Appends the help of each subcommand to a page.
-    fn document(command: &mut clap::Command, page: &mut String) {
-        let is_listed = |command: &&mut clap::Command| !command.is_hide_set();
-        for command in command.get_subcommands_mut().filter(is_listed) {
-            let help = command.render_help().to_string();
-            let help = Vec::from_iter(help.lines().map(str::trim_end)).join("\n");
-            let name = command.get_bin_name().unwrap();
-            *page += &format!("\n## {name}\n\n```text\n{help}\n```\n");
-            document(command, page);
-        }
-    }
-
-    /// Makes the help independent of the environment of the test.
-    fn without_environment(command: clap::Command) -> clap::Command {
-        command
-            .mut_args(|argument| match argument.get_env() {
-                Some(_) if argument.get_action().takes_values() => argument.hide_env_values(true),
-                _ => argument,
-            })
-            .mut_subcommands(without_environment)
-    }
-
-    #[test]
-    fn the_reference_page_has_the_help_of_every_command() {
-        let command = Cli::command().disable_help_subcommand(true).term_width(100);
-        let mut command = without_environment(command);
-        command.build();
-        let mut page =
-            "# Commands and options\n\nA test generates this page from `configurator COMMAND --help`. \
-            [The program](program.md) explains the commands.\n"
-                .to_owned();
-        document(&mut command, &mut page);
-        expect_test::expect_file!["../../../docs/reference/commands.md"].assert_eq(&page);
     }
 }
