@@ -6,9 +6,10 @@ use std::time::Instant;
 
 use anstyle::{AnsiColor, Style};
 use configurator_core::count::counted;
+use configurator_core::fault::FaultKind;
 use configurator_core::handler::{CallFault, HandlerOutput, WatchEvent};
-use configurator_core::plan::Plan;
-use configurator_core::request::ObjectRef;
+use configurator_core::plan::{Plan, PlannedStep};
+use configurator_core::request::{ObjectRef, OnError};
 use configurator_core::result::RequestResult;
 use configurator_core::run::{Call, Finish, Pause, Run};
 use configurator_host::observer::{Notice, RunEnd, RunObserver};
@@ -84,12 +85,11 @@ impl RunObserver for Terminal {
         }
         let failed: Vec<String> = results
             .iter()
-            .filter_map(|result| {
-                Some(format!(
-                    "{} {}",
-                    result.request_name,
-                    result.error.as_ref()?.kind
-                ))
+            .zip(&plan.steps)
+            .filter_map(|(result, step)| {
+                let kind = result.error.as_ref()?.kind;
+                (!is_expected_absence(step, kind))
+                    .then(|| format!("{} {kind}", result.request_name))
             })
             .collect();
         let number = plan.steps.len();
@@ -216,4 +216,11 @@ impl RunObserver for Terminal {
     fn on_load_end(&self, configurator: &ObjectRef) {
         load_spinner::remove(configurator);
     }
+}
+
+/// Returns whether a read found nothing, and its handler accepts that as an answer.
+fn is_expected_absence(step: &PlannedStep, kind: FaultKind) -> bool {
+    kind == FaultKind::ResourceNotFound
+        && step.on_error != OnError::Fail
+        && !step.request.operation.is_mutating()
 }
