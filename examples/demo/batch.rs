@@ -29,5 +29,5 @@ pub async fn show(demo: &Demo) -> Result<()> {
         Ok(demo.config.scan("resources/workload/shop/").await?.len() == 4)
     })
     .await?;
-    demo.wait_until_settled().await
+    demo.wait_until_settled("workload-config").await
 }

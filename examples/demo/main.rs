@@ -1,12 +1,13 @@
 //! An end-to-end demo, from creation to deletion: `cargo xtask demo`.
 //!
-//! Runs a host on embedded stores in a folder, or on a cluster, etcd and Vault. It applies the manifests of a small shop, shows each run
-//! and its results, then a batch and a reload. Next it creates a desired set (the objects that should exist for an owner) in order, and
-//! corrects a manual edit. With `--all`, it also changes and deletes a Pod and the set, and previews the upgrade of a database Cluster.
+//! Runs a host on embedded stores in a folder, or on a cluster, etcd and Vault. It shows one operator: a straight-line handler
+//! that returns a desired set. With `--all`, it continues with phases, the stores, a batch, a set that comes up in order, and a preview of
+//! the upgrade of a database Cluster.
 
 mod batch;
 mod database;
 mod reload;
+mod website;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -54,10 +55,25 @@ async fn main() -> Result<()> {
     } else {
         open_embedded(&location).await?
     };
-    let copies = reload::copy_modules(&modules)?;
+    let copies = tempfile::tempdir()?;
+    reload::copy_modules(&[reload::RELOADED], &modules, copies.path())?;
     let demo = Demo::start(copies.path(), servers, Terminal::default()).await?;
+    website::show(&demo, &workspace, copies.path()).await?;
+    if !is_tour {
+        return demo.stop().await;
+    }
+    let names = ["pod_config.wasm", "workload_config.wasm", "manifests.wasm"];
+    reload::copy_modules(&names, &modules, copies.path())?;
+    show_phases_and_stores(&demo, &workspace).await?;
+    batch::show(&demo).await?;
+    demo.show_desired_set(&workspace).await?;
+    demo.change_and_delete_set(&workspace).await?;
+    demo.stop().await?;
+    database::show(&workspace, &modules).await
+}
 
-    title("The demo creates a shop: Nodes, a Namespace, workloads and Pods");
+async fn show_phases_and_stores(demo: &Demo, workspace: &Path) -> Result<()> {
+    title("Handlers in two phases configure a shop: the first reads, and the second writes");
     demo.apply_file(&workspace.join("examples/shop/objects.yaml"))
         .await?;
     for name in ["pod-config", "workload-config"] {
@@ -70,20 +86,10 @@ async fn main() -> Result<()> {
         .await?;
     }
     let victim = demo.ensure_pods().await?;
-    demo.wait_until_settled().await?;
-    demo.show(if is_tour { "" } else { "orders-0" }).await?;
-    if is_tour {
-        change_and_delete_pods(&demo, &victim).await?;
-    }
-    batch::show(&demo).await?;
-    reload::show(&demo, copies.path()).await?;
-    demo.show_desired_set(&workspace).await?;
-    if !is_tour {
-        return demo.stop().await;
-    }
-    demo.change_and_delete_set(&workspace).await?;
-    demo.stop().await?;
-    database::show(&workspace, &modules).await
+    demo.wait_until_settled("pod-config").await?;
+    demo.wait_until_settled("workload-config").await?;
+    demo.show().await?;
+    change_and_delete_pods(demo, &victim).await
 }
 
 async fn change_and_delete_pods(demo: &Demo, victim: &str) -> Result<()> {
@@ -118,8 +124,8 @@ async fn change_and_delete_pods(demo: &Demo, victim: &str) -> Result<()> {
         Ok(!is_left && config_map.is_none())
     })
     .await?;
-    demo.wait_until_settled().await?;
-    demo.show("").await
+    demo.wait_until_settled("pod-config").await?;
+    demo.show().await
 }
 
 /// The servers that the host uses.
@@ -363,10 +369,11 @@ impl Demo {
             .map(|(_, value)| value))
     }
 
-    async fn wait_until_settled(&self) -> Result<()> {
+    /// Waits until the host knows this Configurator, and has nothing left to do.
+    async fn wait_until_settled(&self, name: &str) -> Result<()> {
         let mut report = self.report.clone();
         let is_settled = |report: &HostReport| {
-            report.is_ready() && report.is_settled() && report.reconcilers.len() == 2
+            report.is_ready() && report.is_settled() && report.reconcilers.contains_key(name)
         };
         tokio::time::timeout(TIMEOUT, report.wait_for(is_settled))
             .await
@@ -520,14 +527,11 @@ impl Demo {
         Ok(title)
     }
 
-    /// Prints the keys, secrets and ConfigMaps whose names contain `part`.
-    async fn show(&self, part: &str) -> Result<()> {
-        title(&match part {
-            "" => "The current state".to_owned(),
-            part => format!("The stores and the API now have this for {part}"),
-        });
+    /// Prints the keys, secrets and ConfigMaps that the host wrote.
+    async fn show(&self) -> Result<()> {
+        title("The current state");
         for (key, value) in self.config.scan("").await? {
-            if !key.starts_with("ledger/") && key.contains(part) {
+            if !key.starts_with("ledger/") {
                 anstream::println!("{NAME}{key}{NAME:#} {FAINT}{value:.100}{FAINT:#}");
             }
         }
@@ -539,7 +543,7 @@ impl Demo {
             .items
         {
             let name = format!("pod-shop.{}", pod.name_any());
-            if name.contains(part) && self.secrets.get(&name).await?.is_some() {
+            if self.secrets.get(&name).await?.is_some() {
                 anstream::println!("{NAME}secret {name}{NAME:#} {FAINT}(sealed){FAINT:#}");
             }
         }
@@ -549,8 +553,7 @@ impl Demo {
                 .managed_fields()
                 .iter()
                 .filter_map(|entry| entry.manager.as_deref());
-            object.name_any().contains(part)
-                && managers.any(|manager| manager.starts_with("ccfgr/"))
+            managers.any(|manager| manager.starts_with("ccfgr/"))
         };
         let config_maps = self.api("v1", "ConfigMap").await?;
         let config_maps = config_maps.list(&ListParams::default()).await?;

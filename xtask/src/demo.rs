@@ -7,10 +7,15 @@ use anyhow::{Context as _, Result, ensure};
 use crate::prerequisites::{CC, GO, require};
 use crate::{cache, cargo, controlplane, guests};
 
-/// The modules that show phases and the stores, a batch, and a set.
-const MODULES: [&str; 3] = ["pod-config", "workload-config", "manifests"];
+/// The module of the demo: a straight-line handler that returns a desired set.
+const MODULES: [&str; 1] = ["website"];
+/// The folder with the manifests and the scenario of that module.
+const SAMPLE: &str = "configurators/website";
 /// The other modules of the whole tour.
-const TOUR: [&str; 6] = [
+const TOUR: [&str; 9] = [
+    "pod-config",
+    "workload-config",
+    "manifests",
     "cluster",
     "component",
     "workloads",
@@ -19,13 +24,13 @@ const TOUR: [&str; 6] = [
     "load-test",
 ];
 
-/// Builds three modules and a host, and shows phases, the stores, a batch, a hot reload and a set.
+/// Builds a host and one operator, and shows the operator at work.
 #[derive(clap::Args)]
 pub struct Demo {
     /// Use real servers: a Kubernetes control plane, etcd and Vault.
     #[arg(long)]
     real: bool,
-    /// Show the whole tour: also changes, deletions, a database Cluster, a plan and the test plane.
+    /// Show the whole tour: also phases, the stores, a batch, a database Cluster, a plan and integration tests.
     #[arg(long)]
     all: bool,
 }
@@ -42,7 +47,7 @@ impl Demo {
             .and_then(|module| module.parent())
             .context("the build produced no modules")?;
         eprintln!(
-            "demo: building the host; its 500 crates take about 15 minutes on two cores, the first time"
+            "demo: building the host; the first build is long (see \"Build times\" in CONTRIBUTING.md)"
         );
         cargo::build_program()?;
         let workspace = cargo::workspace();
@@ -79,35 +84,38 @@ impl Demo {
         ensure!(status.success(), "the demo failed: see the output above");
         removed.with_context(|| format!("cannot remove {}", data.display()))?;
         let program = cache::target()?.join("debug/configurator");
-        if self.all {
-            println!("\nThe tests of examples/testing, in virtual time:");
+        let test = |title: &str, arguments: [&str; 2]| -> Result<()> {
+            println!("\n── {title} ──");
             let status = Command::new(&program)
-                .args(["test", "examples/testing", "--modules"])
+                .args(arguments)
+                .arg("--modules")
                 .arg(folder)
                 .current_dir(&workspace)
                 .status()
                 .context("cannot run the tests of the demo")?;
             ensure!(status.success(), "a demo test failed: see the output above");
+            Ok(())
+        };
+        test(
+            "A scenario tests the handler of the Websites without a cluster",
+            ["simulate", SAMPLE],
+        )?;
+        if self.all {
+            test(
+                "The tests of examples/testing, in virtual time",
+                ["test", "examples/testing"],
+            )?;
         }
         println!("\nTry next:");
         println!(
-            "  {} run --data-dir demo-data --listen 127.0.0.1:6480 \\\n    --modules {} -f examples/shop/objects.yaml -f configurators/workload-config/configurator.yaml",
+            "  {} run --data-dir demo-data --listen 127.0.0.1:6480 \\\n    --modules {} -f {SAMPLE}",
             program.display(),
             folder.display()
         );
         println!(
-            "  kubectl --kubeconfig demo-data/kubeconfig get clusterconfigurators,deployments"
+            "  kubectl --kubeconfig demo-data/kubeconfig --namespace shop get websites,configmaps,services"
         );
-        println!(
-            "  {} simulate configurators/pod-config --modules {}",
-            program.display(),
-            folder.display()
-        );
-        println!(
-            "  {} inspect {}",
-            program.display(),
-            folder.join("pod_config.wasm").display()
-        );
+        println!("  cargo xtask install    # then follow docs/tutorials/first-operator.md");
         if !self.all {
             println!("  cargo xtask demo --all");
         }

@@ -28,19 +28,22 @@ fn demo(location: &Path, flags: &[&str]) -> String {
 }
 
 #[tokio::test]
-async fn the_short_demo_shows_the_stores_a_reload_and_a_set() {
+async fn the_short_demo_shows_one_handler_and_its_set() {
     let folder = tempfile::tempdir().unwrap();
     let output = demo(folder.path(), &[]);
+    let page = tutorial::page("docs/introduction.md").unwrap();
+    tutorial::check_output(&page, &output).unwrap();
     for part in [
-        "appconf/shop/orders-0/log-level",
-        "secret pod-shop.orders-0 (sealed)",
-        "✓ the config store has all four Deployments",
-        "✓ workload-config runs the module sha256:",
-        "✓ the page has its title again",
+        "Ok(desired([",
+        "✓ the Services store and blog exist",
+        "✓ website runs the module sha256:",
+        "✓ blog is gone, with its page and its Service",
     ] {
         assert!(output.contains(part), "{output}");
     }
-    assert!(!output.contains(SET_DELETED), "{output}");
+    for part in ["pod-config", "NotFound", "✗", SET_DELETED] {
+        assert!(!output.contains(part), "{output}");
+    }
 
     let console = Program::new("console")
         .arg("--data-dir")
@@ -49,7 +52,7 @@ async fn the_short_demo_shows_the_stores_a_reload_and_a_set() {
         .unwrap();
     let client = ConsoleClient::of(&console).unwrap();
     client
-        .until("configurators/-/pod-config", &["shop/orders-0"])
+        .until("configurators/-/website", &["shop/store"])
         .await
         .unwrap();
 }
@@ -58,8 +61,7 @@ async fn the_short_demo_shows_the_stores_a_reload_and_a_set() {
 fn the_demo_runs_to_completion() {
     let folder = tempfile::tempdir().unwrap();
     let output = demo(folder.path(), &["--all"]);
-    let page = tutorial::page("docs/introduction.md").unwrap();
-    tutorial::check_output(&page, &output).unwrap();
+    assert!(!output.contains("ResourceNotFound"), "{output}");
     assert!(
         output.contains("✓ nothing of web-7d4b9-2 is left"),
         "{output}"
@@ -70,6 +72,9 @@ fn the_demo_runs_to_completion() {
     );
     assert!(output.contains(SET_DELETED), "{output}");
     for part in [
+        "appconf/shop/orders-0/log-level",
+        "✓ the config store has all four Deployments",
+        "✓ the page has its title again",
         "/spec/replicas: 2 → 3",
         "✓ the Cluster is gone, and the Backup `yearly` remains",
     ] {

@@ -1,4 +1,4 @@
-//! The code in the migration guide comes from files that tests run.
+//! The code in some pages comes from files that tests run.
 
 use std::fs;
 
@@ -27,7 +27,17 @@ fn excerpts(page: &str) -> Vec<(String, String)> {
 
 #[test]
 fn the_migration_guide_shows_only_excerpts_of_tested_files() {
-    let page = "docs/how-to/migrate.md";
+    check("docs/how-to/migrate.md");
+}
+
+#[test]
+fn the_concepts_and_the_phases_show_only_excerpts_of_tested_files() {
+    check("docs/explanation/concepts.md");
+    check("docs/how-to/phases.md");
+}
+
+#[track_caller]
+fn check(page: &str) {
     let excerpts = excerpts(&fs::read_to_string(workspace().join(page)).unwrap());
     assert!(
         excerpts.len() >= 2,

@@ -595,6 +595,7 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
         configurators/move-to-vpc: sdk
         configurators/pod-config: sdk
         configurators/shared-storage-cluster: sdk
+        configurators/website: sdk
         configurators/workload-config: sdk
         configurators/workloads: sdk
         host: apiserver background cluster core files guest modules network resource schema sinks store tasks yaml
