@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use rust_embed::Embed;
 use toml::{Table, Value};
 
+#[doc(hidden)]
 pub use self::kind::{CustomKind, InvalidKind};
 use self::renaming::Renaming;
 use crate::error::BuildError;
@@ -97,6 +98,7 @@ impl Scaffold {
     ///
     /// # Errors
     /// Fails like [`create`](Self::create).
+    #[doc(hidden)]
     pub fn create_with(&self, kind: Option<&CustomKind>) -> Result<Vec<PathBuf>, BuildError> {
         name::check(&self.name, self.language)?;
         match (self.template, self.language) {

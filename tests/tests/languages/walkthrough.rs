@@ -102,7 +102,11 @@ fn check(setup: &LanguageSetup) -> Result<()> {
         "name    greeter\n",
         &format!("version {}", setup.version),
         "source  ",
-        &format!("configurator-sdk{} 0.1.0", setup.sdk()),
+        &format!(
+            "configurator-sdk{} {}",
+            setup.sdk(),
+            env!("CARGO_PKG_VERSION")
+        ),
     ] {
         ensure!(inspected.contains(expected), "{expected}: {inspected}");
     }
