@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Result, ensure};
 use xshell::cmd;
 
-use super::{Staging, modules};
+use super::{Staging, modules, smoke_test};
 
 /// The file in which each shell looks for completions.
 const COMPLETIONS: [(&str, &str); 3] = [
@@ -33,29 +33,23 @@ pub fn build(staging: &Staging, program: &Path, modules: &[PathBuf]) -> Result<(
     Ok(tar.args(["bin", "share"]).run()?)
 }
 
-/// Extracts the archive, and checks that its program simulates workloads and loads tests, source and a chart without building a module.
+/// Extracts the archive, and checks that its program loads tests and runs operators without building a built-in module.
 pub fn verify(staging: &Staging) -> Result<()> {
     let shell = &staging.shell;
     let archive = staging.artifact("tar.gz");
     let prefix = shell.create_dir(staging.scratch.join("extracted"))?;
     cmd!(shell, "tar --extract --file {archive} --directory {prefix}").run()?;
-    let cache = prefix.join("cache");
-    for arguments in [
-        "run --workloads --until-settled",
-        "validate configurators/pod-config/tests",
-        "validate examples/one-file/javascript.yaml",
-        "validate examples/one-file/python.yaml",
-        "inspect configurators/chart/example",
-    ] {
-        cmd!(shell, "{prefix}/bin/configurator")
-            .args(arguments.split(' '))
-            .env("XDG_CACHE_HOME", &cache)
-            .env_remove("CONFIGURATOR_MODULES")
-            .run()?;
-    }
+    let (program, cache) = (
+        prefix.join("bin/configurator"),
+        staging.scratch.join("cache"),
+    );
+    cmd!(shell, "{program} validate configurators/pod-config/tests")
+        .env("XDG_CACHE_HOME", &cache)
+        .env_remove("CONFIGURATOR_MODULES")
+        .run()?;
     ensure!(
         !cache.join("configurator/builtin").exists(),
         "the archive lacks a built-in module; add it in xtask/src/release/modules.rs"
     );
-    Ok(())
+    smoke_test::run(staging, &program)
 }

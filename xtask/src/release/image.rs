@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 use xshell::cmd;
 
 use super::staging::TIMESTAMP;
-use super::{Staging, VERSION, modules};
+use super::{Staging, VERSION, modules, smoke_test};
 
 /// The public certificate authorities. The bundle in `/etc/ssl` would also contain the private ones of the build machine.
 const AUTHORITIES: &str = "/usr/share/ca-certificates/mozilla";
@@ -50,7 +50,10 @@ pub fn build(staging: &Staging, program: &Path, modules: &[PathBuf]) -> Result<(
     let archive = staging.artifact("oci.tar");
     let members = ["oci-layout", "index.json", "blobs"];
     staging.tar(&archive, &layout).args(members).run()?;
-    verify(staging, &archive)
+    verify(staging, &archive)?;
+    let bundle = staging.scratch.join("bundle");
+    cmd!(shell, "umoci unpack --rootless {image} {bundle}").run()?;
+    smoke_test::run(staging, &bundle.join("rootfs/usr/local/bin/configurator"))
 }
 
 /// Archives the file system of the image, and returns the archive's path.

@@ -8,6 +8,7 @@ mod modules;
 mod program;
 mod sbom;
 mod sdk;
+mod smoke_test;
 mod staging;
 
 use std::path::PathBuf;
