@@ -1,36 +1,33 @@
 //! Write configurator handlers in Rust.
 //!
-//! A handler is a plain function. It reads an [`Input`] and returns an [`Output`] with requests for the host to execute and arguments for
-//! the next phase. It contacts no server, reads no clock and keeps no state.
+//! A handler is a plain function. It receives an object, reads what it needs from a [`Cluster`], and returns the objects that should exist.
+//! It contacts no server itself, and keeps no state.
 //!
 //! ```
 //! use configurator_sdk::kubernetes::CONFIG_MAP;
-//! use configurator_sdk::{Handler, HandlerError, Input, Output, Request};
+//! use configurator_sdk::{Cluster, FakeCluster, HandlerError, Output, desired, reconciler};
 //! use serde_json::{Value, json};
 //!
-//! /// Gives every Namespace a ConfigMap that names it.
-//! fn root(input: &Input) -> Result<Output, HandlerError> {
-//!     let namespace: Value = input.object()?;
+//! /// Gives every Namespace a ConfigMap that greets its owner.
+//! fn reconcile(namespace: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
 //!     let name = namespace["metadata"]["name"].as_str().unwrap_or_default();
-//!     let body = json!({
+//!     let team: Value = cluster.get(CONFIG_MAP, (name, "team"))?.unwrap_or_default();
+//!     let owner = team["data"]["owner"].as_str().unwrap_or(name);
+//!     let hello = json!({
 //!         "apiVersion": "v1",
 //!         "kind": "ConfigMap",
-//!         "metadata": {"namespace": name, "name": "about"},
-//!         "data": {"namespace": name},
+//!         "metadata": {"name": "hello"},
+//!         "data": {"greeting": format!("hello, {owner}")},
 //!     });
-//!     let about = CONFIG_MAP.apply((name, "about"), body);
-//!     Ok(Output::new().request(Request::new("about", about)))
+//!     Ok(desired([("hello", hello)]))
 //! }
 //!
-//! configurator_sdk::module! {
-//!     handlers: [Handler::new("root", root).description("Gives every Namespace a ConfigMap.")],
-//! }
+//! configurator_sdk::module! { handlers: [reconciler!(reconcile)] }
 //!
 //! // A test calls it like any function.
 //! # fn main() -> Result<(), HandlerError> {
-//! let input = Input::builder().object(json!({"metadata": {"name": "shop"}})).build();
-//! let output = root(&input)?;
-//! assert_eq!(output.requests.resource_requests[0].request_name, "about");
+//! let output = reconcile(json!({"metadata": {"name": "shop"}}), &FakeCluster::new().build())?;
+//! assert!(output.to_string().contains("hello, shop"));
 //! # Ok(())
 //! # }
 //! ```
@@ -46,6 +43,8 @@
 //! - Modules: [`module!`], [`Handler`], [`Registry`].
 //!
 //! # Two modes
+//!
+//! Beneath [`reconciler!`], a [`Handler`] reads an [`Input`], and returns an [`Output`] with requests and with arguments for the next phase.
 //!
 //! In a chain, the phases of a Configurator run in order, and each phase receives the results of the previous one. In a machine, a handler
 //! is a leaf of a phase's tree, and the host *enters* (invokes) it until it returns [`Outcome::Done`]. Each invocation is an *entry*. The

@@ -1,7 +1,7 @@
 //! Gives every Namespace a ConfigMap that greets its owner.
 
 use configurator_sdk::kubernetes::CONFIG_MAP;
-use configurator_sdk::{Cluster, DesiredEntry, DesiredSet, HandlerError, Output, reconciler};
+use configurator_sdk::{Cluster, HandlerError, Output, desired, reconciler};
 use serde_json::{Value, json};
 
 /// Returns the objects that should exist for a Namespace.
@@ -15,8 +15,7 @@ pub fn reconcile(namespace: Value, cluster: &Cluster) -> Result<Output, HandlerE
         "metadata": {"name": "hello"},
         "data": {"greeting": format!("hello, {owner}")},
     });
-    let set = DesiredSet::new().entry(DesiredEntry::new("hello", hello));
-    Ok(Output::new().desired(set))
+    Ok(desired([("hello", hello)]))
 }
 
 configurator_sdk::module! { handlers: [reconciler!(reconcile)] }
