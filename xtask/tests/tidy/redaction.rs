@@ -42,7 +42,7 @@ fn only_the_listed_files_publish_without_a_redactor() {
 #[test]
 fn logs_and_spans_of_runs_show_only_the_listed_values_without_a_redactor() {
     let [in_run, call, literal, capture, safe] = [
-        r"^host/src/(cache|call_report|declarative|dry_run|endpoints|executor|idempotency|open_call|own_writes|preview|run|sets|webhooks/handlers)\b",
+        r"^host/src/(cache|effects|preview|run|sets|telemetry/call_report|webhooks/handlers)\b",
         r"(?s)(?:\b(?:trace|debug|info|warn|error|event|\w*span)!|(?:span|current\(\))\.record)\((.*?)\)(?:;|,?\n\s*\})",
         r#""(?:[^"\\]|\\.)*""#,
         r"\{\w[^}]*\}",
@@ -74,11 +74,11 @@ fn logs_and_spans_of_runs_show_only_the_listed_values_without_a_redactor() {
         }
     }
     expect![[r#"
-            call_report.rs: fields phase stack {message}
-            executor.rs: fault.kind.name() sink=sink.name()
-            idempotency.rs: %fault
-            idempotency/run_keys.rs: %fault
-            open_call.rs: outcome
+            effects/executor.rs: fault.kind.name() sink=sink.name()
+            effects/idempotency.rs: %fault
+            effects/idempotency/run_keys.rs: %fault
+            effects/open_call.rs: outcome
+            effects/parking.rs: %fault %server
             run/driver.rs: cause=%self.run.cause() failures=run.failures() objects=members.len() objects=run.members().len() outcome size
             run/driver/calls.rs: handler=call.handler phase=call.input.context.phase
             run/marking.rs: {message}
@@ -89,5 +89,6 @@ fn logs_and_spans_of_runs_show_only_the_listed_values_without_a_redactor() {
             sets/turn.rs: object_set=%set.stored.object_set
             sets/undo.rs: secret=name
             sets/watches.rs: group=watched.group is_wide message namespace=watched.namespace plural=watched.plural
+            telemetry/call_report.rs: fields phase stack {message}
             webhooks/handlers.rs: webhook=hook.name()"#]].assert_eq(&lines.join("\n"));
 }
