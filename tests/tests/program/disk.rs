@@ -128,7 +128,9 @@ impl Disk {
 
     /// Resizes the disk to `kib` KiB.
     fn grow(&mut self, kib: u32) -> Result<()> {
-        self.mount(&format!("-o remount,size={kib}k"), "grown")
+        // By default, mount repeats the present options. Unless you are root, they name a user that the namespace lacks.
+        let options = format!("--options-mode ignore -o remount,size={kib}k");
+        self.mount(&options, "grown")
     }
 
     fn mount(&mut self, options: &str, marker: &str) -> Result<()> {
