@@ -204,6 +204,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
         &["host"],
         r"[=!]=\s+(Some\()?FaultKind::|FaultKind::\w+[\s,.)}]*(=>|\|\s|if\s|[=!]?=\s)|matches!\([^;{]*FaultKind::",
         expect![[r#"
+            host/cli/src/terminal.rs
             host/console/src/actions.rs
             host/console/src/cause.rs
             host/core/src/authorization.rs
