@@ -25,7 +25,8 @@ fn text_logs_have_one_line_for_each_run() -> Result<()> {
         ▶ pod-config runs DIGEST
         ● pod-config processed all 2 objects
         ✓ pod-config shop/web-1 Added root: 2 requests → write: 3 requests TIME
-        ✓ pod-config shop/web-2 Added root: 2 requests → write: 3 requests TIME"#]].assert_eq(&lines.join("\n"));
+        ✓ pod-config shop/web-2 Added root: 2 requests → write: 3 requests TIME"#]]
+    .assert_eq(&lines.join("\n"));
     Ok(())
 }
 
