@@ -54,6 +54,7 @@ pub fn run(staging: &Staging, program: &Path) -> Result<()> {
         command
             .current_dir(folder)
             .env_clear()
+            .env("HOME", folder)
             .env("XDG_CACHE_HOME", cache);
         command
     };
