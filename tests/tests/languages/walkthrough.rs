@@ -146,7 +146,8 @@ fn check(setup: &LanguageSetup) -> Result<()> {
     until_greeted("hello, bakery")?;
 
     let started_at = Instant::now();
-    walkthrough.save(&walkthrough.text.replace("hello, ", "welcome, "))?;
+    // The first match is the greeting. A later one may be a variable.
+    walkthrough.save(&walkthrough.text.replacen("hello, ", "welcome, ", 1))?;
     until_greeted("welcome, shop")?;
     println!(
         "edit to effect, ms, {}: {}",
