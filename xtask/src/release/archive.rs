@@ -47,9 +47,10 @@ pub fn verify(staging: &Staging) -> Result<()> {
         .env("XDG_CACHE_HOME", &cache)
         .env_remove("CONFIGURATOR_MODULES")
         .run()?;
+    smoke_test::run(staging, &program)?;
     ensure!(
         !cache.join("configurator/builtin").exists(),
         "the archive lacks a built-in module; add it in xtask/src/release/modules.rs"
     );
-    smoke_test::run(staging, &program)
+    Ok(())
 }
