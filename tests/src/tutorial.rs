@@ -62,12 +62,7 @@ fn normalize(line: &str) -> String {
     Vec::from_iter(line.split_whitespace()).join(" ")
 }
 
-/// Runs a tutorial, and returns the folder in which it started.
-pub fn check(name: &str) -> Result<PathBuf> {
-    check_after("", name)
-}
-
-/// Like [`check`], but first runs the shell commands in `setup`, which provide the tutorial's prerequisites.
+/// Runs the shell commands in `setup` and then a tutorial. Returns the folder in which they started.
 pub fn check_after(setup: &str, name: &str) -> Result<PathBuf> {
     check_text(setup, name, &page(&format!("docs/tutorials/{name}.md"))?)
 }

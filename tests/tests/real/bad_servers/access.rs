@@ -188,7 +188,7 @@ async fn a_host_without_permissions_reports_it_until_they_are_granted() -> Resul
     let kubeconfig = cluster.kubeconfig(&kubernetes.url, &cluster.info.ca, user);
     let host = Host::start(tempfile::tempdir()?, &kubeconfig)?;
     let message = host.until_readiness("forbidden", default_timeout()).await?;
-    expect![[r#"not ready: waiting for the cluster: URL/: cannot apply the CustomResourceDefinition for Configurator: customresourcedefinitions.apiextensions.k8s.io "configurators.configurator.dev" is forbidden: User "system:serviceaccount:default:newcomer" cannot patch resource "customresourcedefinitions" in API group "apiextensions.k8s.io" at the cluster scope"#]].assert_eq(&message);
+    expect![[r#"not ready: waiting for the cluster: URL/: cannot apply the CustomResourceDefinition for Configurator (an administrator must apply the output of `configurator crds` and `configurator rbac`): customresourcedefinitions.apiextensions.k8s.io "configurators.configurator.dev" is forbidden: User "system:serviceaccount:default:newcomer" cannot patch resource "customresourcedefinitions" in API group "apiextensions.k8s.io" at the cluster scope"#]].assert_eq(&message);
     let rules = json!([
         {"apiGroups": ["apiextensions.k8s.io"], "resources": ["customresourcedefinitions"], "verbs": ["get"]},
     ]);

@@ -68,6 +68,9 @@ async fn a_host_stays_in_memory_only_if_the_cluster_denies_access() -> Result<()
     in_memory.until_stderr("configurator rbac --cluster-store")?;
     in_memory.until_stderr("a restart loses the state key")?;
     in_memory.until_printed("something other than a host")?;
+    scene.shell(
+        r#"kubectl wait --for 'jsonpath={.status.conditions[?(@.type=="Durable")].reason}=StateKeyInMemory' clusterconfigurator/shops clusterconfigurator/orders"#,
+    );
     drop(in_memory);
 
     // A host that must use the store waits for the permissions.
@@ -78,6 +81,8 @@ async fn a_host_stays_in_memory_only_if_the_cluster_denies_access() -> Result<()
     scene.stop("KILL");
     scene.hosts.push(host().start()?);
     scene.finish_rollout("2", 1).await;
+    let statuses = cluster.kubectl("get clusterconfigurators --output yaml", "");
+    assert!(!statuses.contains("StateKeyInMemory"), "{statuses}");
     let leases = || {
         cluster.kubectl(
             "get leases --namespace configurator --selector configurator.dev/ring --output name",
