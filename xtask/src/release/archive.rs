@@ -39,10 +39,7 @@ pub fn verify(staging: &Staging) -> Result<()> {
     let archive = staging.artifact("tar.gz");
     let prefix = shell.create_dir(staging.scratch.join("extracted"))?;
     cmd!(shell, "tar --extract --file {archive} --directory {prefix}").run()?;
-    let (program, cache) = (
-        prefix.join("bin/configurator"),
-        staging.scratch.join("cache"),
-    );
+    let (program, cache) = (prefix.join("bin/configurator"), staging.cache());
     cmd!(shell, "{program} validate configurators/pod-config/tests")
         .env("XDG_CACHE_HOME", &cache)
         .env_remove("CONFIGURATOR_MODULES")

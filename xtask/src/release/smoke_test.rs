@@ -49,13 +49,11 @@ pub fn run(staging: &Staging, program: &Path) -> Result<()> {
     }
     let command = || {
         let mut command = Command::new(program);
-        // The archive and the image share this cache, which holds only machine code.
-        let cache = staging.scratch.join("cache");
         command
             .current_dir(folder)
             .env_clear()
             .env("HOME", folder)
-            .env("XDG_CACHE_HOME", cache);
+            .env("XDG_CACHE_HOME", staging.cache());
         command
     };
     for (manifests, owner) in OPERATORS {

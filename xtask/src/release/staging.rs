@@ -55,6 +55,11 @@ impl Staging {
             .join(format!("configurator-{VERSION}-{OS}-{ARCH}.{extension}"))
     }
 
+    /// Returns the `XDG_CACHE_HOME` of packaged programs. The archive and the image share its machine code.
+    pub fn cache(&self) -> PathBuf {
+        self.scratch.join("cache")
+    }
+
     /// Returns a command that writes a reproducible archive. Append the members, relative to `folder`.
     pub fn tar(&self, archive: &Path, folder: &Path) -> Cmd<'_> {
         let level = if self.is_rehearsal { "fast" } else { "best" };
