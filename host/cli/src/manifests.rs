@@ -292,6 +292,10 @@ async fn apply_crd(client: &Client, collection: &str, object: Value) -> anyhow::
             );
             Ok(())
         }
+        Err(error) if is_forbidden(&error) => Err(error.context(format!(
+            "cannot apply the CustomResourceDefinition for {kind} (an administrator must apply the output of `configurator crds` and \
+             `configurator rbac`)"
+        ))),
         applied => {
             applied.with_context(|| format!("cannot apply the CustomResourceDefinition for {kind}"))
         }
