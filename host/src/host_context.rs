@@ -54,6 +54,8 @@ pub(crate) struct HostContext {
     pub(crate) lineage: crate::cache::own_writes::SharedLineage,
     /// True if the keys of handlers are lost with this host.
     pub(crate) has_volatile_config_store: bool,
+    /// True if the state key is lost with this host.
+    pub(crate) has_volatile_state_key: bool,
     pub(crate) seed: u64,
     /// `None` if the host serves no webhooks.
     pub(crate) webhooks: Option<crate::webhooks::Webhooks>,

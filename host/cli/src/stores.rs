@@ -105,6 +105,7 @@ impl Stores {
             }
         }
         host.volatile_config_store(settings.is_cluster() && self.layout.config == Location::Memory)
+            .volatile_state_key(settings.is_cluster() && self.layout.secrets == Location::Memory)
             .config_store(self.config)
             .secret_store(self.secrets)
     }

@@ -1,5 +1,6 @@
 //! The status of a Configurator: conditions, counts and failures.
 
+pub(super) mod durability;
 mod obstacles;
 mod published;
 mod troubles;
@@ -82,6 +83,8 @@ pub struct ObservedState {
     pub lacks_access: bool,
     /// True if the Configurator has rules for a config store that is lost with the host.
     pub has_volatile_keys: bool,
+    /// True if the Configurator has sets or a machine, and their state key is lost with the host.
+    pub has_volatile_seals: bool,
     /// The reason and the message, while the cluster may not call the webhooks.
     pub unregistered: Option<(&'static str, String)>,
     /// The reason and the message, while a refusal leaves all declared webhooks without handlers.
@@ -145,11 +148,7 @@ pub fn status_of(
     ];
     let conditions = conditions
         .into_iter()
-        .chain(
-            state
-                .has_volatile_keys
-                .then(|| (conditions::DURABLE, not_durable())),
-        )
+        .chain(durability::condition(state).map(|durable| (conditions::DURABLE, durable)))
         .chain(cached(state, others).map(|cached| (conditions::CACHED, cached)))
         .chain(troubles.iter().map(|found| {
             (
@@ -568,11 +567,6 @@ fn cached<'a>(
             .has_cache
             .then(|| ("True", "AsExpected", String::new())),
     }
-}
-
-fn not_durable() -> (&'static str, &'static str, String) {
-    let message = "spec.capabilities has rules for the config store, which each host keeps in memory, so a restart or a hand-over loses the handlers' keys; configure etcd, or a volume for a single host";
-    ("False", "ConfigStoreInMemory", message.into())
 }
 
 /// Converts the boolean of a condition into `True` or `False`.

@@ -135,6 +135,7 @@ pub struct HostBuilder {
     ignores_restores: bool,
     webhooks: Option<Caller>,
     has_volatile_config_store: bool,
+    has_volatile_state_key: bool,
 }
 
 impl HostBuilder {
@@ -158,6 +159,14 @@ impl HostBuilder {
     #[must_use]
     pub const fn volatile_config_store(mut self, is_volatile: bool) -> Self {
         self.has_volatile_config_store = is_volatile;
+        self
+    }
+
+    /// Declares that the state key is lost with this host, although the objects of its API remain. A Configurator with desired sets or a
+    /// machine then has the condition `Durable` with the status `False`. Default: false.
+    #[must_use]
+    pub const fn volatile_state_key(mut self, is_volatile: bool) -> Self {
+        self.has_volatile_state_key = is_volatile;
         self
     }
 
@@ -624,6 +633,7 @@ impl HostBuilder {
             kubernetes,
             clock,
             has_volatile_config_store: self.has_volatile_config_store,
+            has_volatile_state_key: self.has_volatile_state_key,
             informers,
             lineage: Arc::default(),
             seed,

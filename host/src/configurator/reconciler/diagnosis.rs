@@ -10,7 +10,7 @@ use tokio::sync::watch;
 use super::load::{LoadedConfigurator, discover};
 use super::{Reconciler, source};
 use crate::configurator::overrides::{Facts, Overrides};
-use crate::configurator::status::Refusal;
+use crate::configurator::status::{Refusal, durability};
 use crate::declaration::permissions::WatchedResource;
 use crate::declaration::{self, FlowSet};
 use crate::host_context::HostContext;
@@ -189,8 +189,8 @@ impl Reconciler {
             diagnosis.probe = None;
             return;
         };
-        observed.has_volatile_keys |= self.host.has_volatile_config_store
-            && !previous.resource.spec.capabilities.configstore.is_empty();
+        observed.has_volatile_keys |= durability::loses_keys(&self.host, &previous.resource);
+        observed.has_volatile_seals |= durability::loses_seals(&self.host, &previous.resource);
         if diagnosis.probe.is_none() {
             let probing = previous
                 .clone()

@@ -13,7 +13,7 @@ use super::load::{LoadedConfigurator, load};
 use super::quotas::QUOTA_EXCEEDED;
 use super::source_code::keep_text;
 use super::{Reconciler, source};
-use crate::configurator::status::Refusal;
+use crate::configurator::status::{Refusal, durability};
 use crate::modules::SourceError;
 use crate::resource::{self, ModeStatus};
 use crate::tasks::in_background;
@@ -159,8 +159,8 @@ impl Reconciler {
             None => Some(ModeStatus::Chain),
             Some(_) => Some(ModeStatus::Machine),
         };
-        self.observed.has_volatile_keys = self.host.has_volatile_config_store
-            && !resource.spec.capabilities.configstore.is_empty();
+        self.observed.has_volatile_keys = durability::loses_keys(&self.host, &resource);
+        self.observed.has_volatile_seals = durability::loses_seals(&self.host, &resource);
         self.observed.has_source_code = resource
             .spec
             .all_modules()
