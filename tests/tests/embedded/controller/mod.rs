@@ -10,6 +10,7 @@ mod misbehavior;
 mod open_calls;
 mod paced_endpoints;
 mod parameters;
+mod previews;
 mod readiness;
 mod response_memory;
 mod secure_random;
