@@ -12,7 +12,7 @@ use crate::effects::executor::{IdempotencyKeys, ReadyConditions, SendContext};
 use crate::run::steps::{Next, Performer};
 use crate::sets::{SetContext, SetRun};
 use crate::sinks::response_budget::{PausedResponses, RunResponses};
-use crate::telemetry::redaction::{Redactor, Source};
+use crate::telemetry::redaction::{Reach, Redactor, Source};
 
 /// A run on dry-run sinks. It ends where a real run would wait or retry.
 pub(super) struct PreviewRun<'a> {
@@ -113,10 +113,18 @@ impl Performer for PreviewRun<'_> {
             admission: None,
             is_deleting_machine: false,
         };
-        let results = runner
+        let mut results = runner
             .executor
             .preview(plan, sending, &runner.journal)
             .await;
+        // As in a real run, the next handler does not receive the secrets that a server echoes.
+        let redactor = runner.journal.redactor();
+        for fault in results
+            .iter_mut()
+            .filter_map(|result| result.error.as_mut())
+        {
+            fault.message = redactor.text(Reach::Data, &fault.message, "");
+        }
         self.refusals = results
             .iter()
             .filter_map(|result| result.error.clone())
