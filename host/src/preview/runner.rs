@@ -309,7 +309,7 @@ impl<'a> Runner<'a> {
         step: Step,
         owner: &Owner,
     ) -> Result<(), StopReason> {
-        let mut preview = PreviewRun::new(self, run);
+        let mut preview = PreviewRun::new(self, run, owner);
         let failure = run_steps(&mut preview, step).await?;
         let refusals = preview.into_refusals();
         self.record_status(run, owner).await;

@@ -6,7 +6,7 @@ use configurator_core::fault::Fault;
 use configurator_core::plan::{Failure, Plan};
 use configurator_core::run::{Call, Finish, Pause, Run, SetOutcome, SetRequest, Step};
 
-use super::{Runner, StopReason};
+use super::{Owner, Runner, StopReason};
 use crate::effects::call_mode::CallMode;
 use crate::effects::executor::{IdempotencyKeys, ReadyConditions, SendContext};
 use crate::run::steps::{Next, Performer};
@@ -18,6 +18,7 @@ use crate::telemetry::redaction::{Reach, Redactor, Source};
 pub(super) struct PreviewRun<'a> {
     runner: &'a Runner<'a>,
     run: &'a mut Run,
+    owner: &'a Owner,
     responses: RunResponses,
     /// The secrets that the journal knew at the start of the step.
     redactor: Arc<Redactor>,
@@ -27,11 +28,12 @@ pub(super) struct PreviewRun<'a> {
 }
 
 impl<'a> PreviewRun<'a> {
-    pub(super) fn new(runner: &'a Runner<'a>, run: &'a mut Run) -> Self {
+    pub(super) fn new(runner: &'a Runner<'a>, run: &'a mut Run, owner: &'a Owner) -> Self {
         let budget = &runner.host.requests.response_budget;
         Self {
             runner,
             run,
+            owner,
             responses: budget.resume(PausedResponses::default()),
             redactor: Arc::default(),
             yields: matches!(runner.host.handlers.call_mode, CallMode::Parallel),
@@ -156,7 +158,11 @@ impl Performer for PreviewRun<'_> {
 
     async fn pause(&mut self, pause: Pause) -> Next<Self::End> {
         Next::Break(match pause {
-            Pause::Members { .. } | Pause::Unready { .. } => Err(StopReason::Stopped),
+            Pause::Members { .. } | Pause::Unready { .. } => {
+                // A real run publishes the handler's status before it waits.
+                self.runner.record_status(self.run, self.owner).await;
+                Err(StopReason::Stopped)
+            }
             Pause::Resend { failure, .. } | Pause::Park { failure, .. } => Ok(Some(failure)),
         })
     }
