@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct SetsSpec {
-    /// The maximum percentage of members that one change to a set may delete. If a change deletes more, the host refuses the whole change.
+    /// The maximum percentage of members that one change to a set may delete. A change that deletes more prunes nothing until you confirm it.
     #[serde(default = "default_max_prune")]
     #[schemars(range(min = 0, max = 100))]
     pub max_prune_percent: u32,
