@@ -52,10 +52,7 @@ pub(crate) struct HostContext {
     pub(crate) informers: Informers,
     /// The recent changes of busy objects, which show loops between Configurators.
     pub(crate) lineage: crate::cache::own_writes::SharedLineage,
-    /// True if the keys of handlers are lost with this host.
-    pub(crate) has_volatile_config_store: bool,
-    /// True if the state key is lost with this host.
-    pub(crate) has_volatile_state_key: bool,
+    pub(crate) volatile: Volatile,
     pub(crate) seed: u64,
     /// `None` if the host serves no webhooks.
     pub(crate) webhooks: Option<crate::webhooks::Webhooks>,
@@ -140,4 +137,15 @@ impl HostContext {
             last_reads: Default::default(),
         }
     }
+}
+
+/// The data that is lost with this host, although the objects of its API remain.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Volatile {
+    /// The keys of handlers.
+    pub(crate) keys: bool,
+    /// The host's own records.
+    pub(crate) records: bool,
+    /// The secrets of handlers, and the state key.
+    pub(crate) secrets: bool,
 }

@@ -104,8 +104,10 @@ impl Stores {
                 tracing::warn!("{loss}");
             }
         }
-        host.volatile_config_store(settings.is_cluster() && self.layout.config == Location::Memory)
-            .volatile_state_key(settings.is_cluster() && self.layout.secrets == Location::Memory)
+        let is_volatile = |location| settings.is_cluster() && location == Location::Memory;
+        host.volatile_config_store(is_volatile(self.layout.config))
+            .volatile_records(is_volatile(self.layout.records))
+            .volatile_secret_store(is_volatile(self.layout.secrets))
             .config_store(self.config)
             .secret_store(self.secrets)
     }

@@ -83,8 +83,8 @@ pub struct ObservedState {
     pub lacks_access: bool,
     /// True if the Configurator has rules for a config store that is lost with the host.
     pub has_volatile_keys: bool,
-    /// True if the Configurator has sets or a machine, and their state key is lost with the host.
-    pub has_volatile_seals: bool,
+    /// True if the Configurator needs records or secrets that are lost with the host.
+    pub has_volatile_state: bool,
     /// The reason and the message, while the cluster may not call the webhooks.
     pub unregistered: Option<(&'static str, String)>,
     /// The reason and the message, while a refusal leaves all declared webhooks without handlers.

@@ -29,7 +29,9 @@ use crate::effects::declarative::DeclarativeRequests;
 use crate::effects::executor::Executor;
 use crate::effects::parking::{Availability, Prober};
 use crate::first_readiness::FirstReadiness;
-use crate::host_context::{Handlers, HostContext, HostStores, Outputs, Requests, Settings};
+use crate::host_context::{
+    Handlers, HostContext, HostStores, Outputs, Requests, Settings, Volatile,
+};
 use crate::machine::pending::CommandLimits;
 use crate::modules::{ModuleDirectory, ModuleSource, PanicGuard, PolicyCheckedSource};
 use crate::recording::Recorder;
@@ -134,8 +136,7 @@ pub struct HostBuilder {
     lacks_recovery: bool,
     ignores_restores: bool,
     webhooks: Option<Caller>,
-    has_volatile_config_store: bool,
-    has_volatile_state_key: bool,
+    volatile: Volatile,
 }
 
 impl HostBuilder {
@@ -158,15 +159,21 @@ impl HostBuilder {
     /// the config store then has the condition `Durable` with the status `False`. Default: false.
     #[must_use]
     pub const fn volatile_config_store(mut self, is_volatile: bool) -> Self {
-        self.has_volatile_config_store = is_volatile;
+        self.volatile.keys = is_volatile;
         self
     }
 
-    /// Declares that the state key is lost with this host, although the objects of its API remain. A Configurator with desired sets or a
-    /// machine then has the condition `Durable` with the status `False`. Default: false.
+    /// Like [`volatile_config_store`](Self::volatile_config_store), for the host's own records. Sets, machines and ledgers need them.
     #[must_use]
-    pub const fn volatile_state_key(mut self, is_volatile: bool) -> Self {
-        self.has_volatile_state_key = is_volatile;
+    pub const fn volatile_records(mut self, is_volatile: bool) -> Self {
+        self.volatile.records = is_volatile;
+        self
+    }
+
+    /// Like [`volatile_config_store`](Self::volatile_config_store), for the secrets of handlers and the state key of sets and machines.
+    #[must_use]
+    pub const fn volatile_secret_store(mut self, is_volatile: bool) -> Self {
+        self.volatile.secrets = is_volatile;
         self
     }
 
@@ -632,8 +639,7 @@ impl HostBuilder {
             cache_budgets,
             kubernetes,
             clock,
-            has_volatile_config_store: self.has_volatile_config_store,
-            has_volatile_state_key: self.has_volatile_state_key,
+            volatile: self.volatile,
             informers,
             lineage: Arc::default(),
             seed,

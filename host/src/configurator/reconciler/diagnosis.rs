@@ -189,8 +189,10 @@ impl Reconciler {
             diagnosis.probe = None;
             return;
         };
-        observed.has_volatile_keys |= durability::loses_keys(&self.host, &previous.resource);
-        observed.has_volatile_seals |= durability::loses_seals(&self.host, &previous.resource);
+        observed.has_volatile_keys |=
+            durability::loses_keys(self.host.volatile, &previous.resource.spec);
+        observed.has_volatile_state |=
+            durability::loses_state(self.host.volatile, &previous.resource.spec);
         if diagnosis.probe.is_none() {
             let probing = previous
                 .clone()

@@ -159,8 +159,10 @@ impl Reconciler {
             None => Some(ModeStatus::Chain),
             Some(_) => Some(ModeStatus::Machine),
         };
-        self.observed.has_volatile_keys = durability::loses_keys(&self.host, &resource);
-        self.observed.has_volatile_seals = durability::loses_seals(&self.host, &resource);
+        self.observed.has_volatile_keys =
+            durability::loses_keys(self.host.volatile, &resource.spec);
+        self.observed.has_volatile_state =
+            durability::loses_state(self.host.volatile, &resource.spec);
         self.observed.has_source_code = resource
             .spec
             .all_modules()

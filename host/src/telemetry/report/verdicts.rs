@@ -19,7 +19,7 @@ pub mod conditions {
     pub const DEGRADED: &str = "Degraded";
     /// The cluster grants the permissions that the Configurator needs.
     pub const PERMITTED: &str = "Permitted";
-    /// The handlers' data and the state key outlive the host. The status has this condition only while it is false.
+    /// The handlers' data and the host's own state outlive the host. The status has this condition only while it is false.
     pub const DURABLE: &str = "Durable";
     /// The read cache works. Present with `spec.cache`, and while cached reads go to the server.
     pub const CACHED: &str = "Cached";

@@ -69,7 +69,7 @@ async fn a_host_stays_in_memory_only_if_the_cluster_denies_access() -> Result<()
     in_memory.until_stderr("a restart loses the state key")?;
     in_memory.until_printed("something other than a host")?;
     scene.shell(
-        r#"kubectl wait --for 'jsonpath={.status.conditions[?(@.type=="Durable")].reason}=StateKeyInMemory' clusterconfigurator/shops clusterconfigurator/orders"#,
+        r#"kubectl wait --for 'jsonpath={.status.conditions[?(@.type=="Durable")].reason}=StateInMemory' clusterconfigurator/shops clusterconfigurator/orders"#,
     );
     drop(in_memory);
 
@@ -82,7 +82,7 @@ async fn a_host_stays_in_memory_only_if_the_cluster_denies_access() -> Result<()
     scene.hosts.push(host().start()?);
     scene.finish_rollout("2", 1).await;
     let statuses = cluster.kubectl("get clusterconfigurators --output yaml", "");
-    assert!(!statuses.contains("StateKeyInMemory"), "{statuses}");
+    assert!(!statuses.contains("StateInMemory"), "{statuses}");
     let leases = || {
         cluster.kubectl(
             "get leases --namespace configurator --selector configurator.dev/ring --output name",
