@@ -2228,8 +2228,8 @@ spec:
                   maxPrunePercent:
                     default: 50
                     description: >-
-                      The maximum percentage of members that one change to a set may delete. If a
-                      change deletes more, the host refuses the whole change.
+                      The maximum percentage of members that one change to a set may delete. A change
+                      that deletes more prunes nothing until you confirm it.
                     format: int64
                     maximum: 100.0
                     minimum: 0.0
@@ -5666,8 +5666,8 @@ spec:
                   maxPrunePercent:
                     default: 50
                     description: >-
-                      The maximum percentage of members that one change to a set may delete. If a
-                      change deletes more, the host refuses the whole change.
+                      The maximum percentage of members that one change to a set may delete. A change
+                      that deletes more prunes nothing until you confirm it.
                     format: int64
                     maximum: 100.0
                     minimum: 0.0
