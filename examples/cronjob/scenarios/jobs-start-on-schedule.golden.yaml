@@ -7,10 +7,6 @@ end:
     metadata:
       labels:
         batch.example.com/owner: b4d71bd5-8e98-42b8-917b-570bf5fa0fb9
-        batch.kubernetes.io/controller-uid: d1467243-cb4c-47d2-aec5-d6c09012b705
-        batch.kubernetes.io/job-name: report-1769847600
-        controller-uid: d1467243-cb4c-47d2-aec5-d6c09012b705
-        job-name: report-1769847600
       name: report-1769847600
       namespace: default
       ownerReferences:
