@@ -21,8 +21,10 @@ pub fn run(folder: &Path, script: &str) -> Result<String> {
     let path = std::env::var("PATH")?;
     let inherited = std::env::vars_os()
         .filter(|(name, _)| !name.to_string_lossy().starts_with("CONFIGURATOR_"));
+    // A script of the full tier may compile kube from an empty cache, beside other tests.
+    let limit = configurator_tiers::cases("10m", "25m");
     let output = Command::new("timeout")
-        .args(["--kill-after=10s", "10m", "bash", "-e", "-c"])
+        .args(["--kill-after=10s", limit, "bash", "-e", "-c"])
         .arg(format!("{PRELUDE}{script}"))
         .env_clear()
         .envs(inherited)
