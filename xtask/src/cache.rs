@@ -32,6 +32,17 @@ pub fn target() -> Result<PathBuf> {
     }
 }
 
+/// Waits until no other task uses this folder of the cache, and keeps the others out until you drop the file.
+pub fn lock(name: &str) -> Result<fs::File> {
+    let path = dir()?.join(format!("{name}.lock"));
+    let open = || {
+        path.parent().map_or(Ok(()), fs::create_dir_all)?;
+        let file = fs::File::create(&path)?;
+        file.lock().map(|()| file)
+    };
+    open().with_context(|| format!("cannot lock {}", path.display()))
+}
+
 /// Installs into a folder of the cache, unless `files` and the output of the version command `program` are unchanged.
 ///
 /// # Errors
@@ -47,6 +58,7 @@ pub fn install(
         [] => Vec::new(),
     };
     let folder = dir()?.join(name);
+    let _lock = lock(name)?;
     let stamp = Stamp::new(
         folder.join(".digest"),
         &String::from_utf8_lossy(&version),

@@ -101,7 +101,9 @@ pub fn released_programs() -> Result<()> {
 fn with_release(release: &Release, build: impl FnOnce(Command, &Path) -> Result<()>) -> Result<()> {
     let commit = release.commit;
     prerequisites::require(&[prerequisites::GIT])?;
-    let folder = cache::dir()?.join(format!("released-{commit}-build"));
+    let name = format!("released-{commit}-build");
+    let _lock = cache::lock(&name)?;
+    let folder = cache::dir()?.join(name);
     fs::create_dir_all(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
     let mut archive = Command::new("git");
     archive
