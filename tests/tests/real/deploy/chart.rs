@@ -211,7 +211,9 @@ async fn the_chart_mounts_a_policy_and_a_volume_for_recordings() {
     };
     let notes = cluster.helm(&install, &values("example.org/a/*"));
     assert!(
-        notes.contains("--name team-configurator --namespace team"),
+        notes.contains(
+            "--name team-configurator --service-account team-configurator --namespace team"
+        ),
         "{notes}"
     );
     assert_eq!(notes.matches("WARNING").count(), 2, "{notes}");
