@@ -240,27 +240,53 @@ fn the_python_project_builds_with_the_new_sdk() -> Result<()> {
     super::projects::check("68d71fbf", "python", "python3 -m venv .venv")
 }
 
-#[test]
-fn every_project_of_3c31281c_builds_with_the_new_sdk() -> Result<()> {
-    let _target = configurator_tests::shell::lock_cargo_target()?;
-    for (language, script) in [
-        ("rust", "cargo test --tests"),
-        ("go", "go test ./..."),
-        ("javascript", "npm install; npm test"),
-        ("typescript", "npm install; npm test"),
-        (
-            "python",
-            "python3 -m venv .venv; PYTHONPATH=sdk .venv/bin/python -m unittest",
-        ),
-        ("c", "python3 -m venv .venv; sh sdk/test.sh ."),
-    ] {
+mod every_project_of_3c31281c_builds_with_the_new_sdk {
+    use anyhow::Result;
+
+    use crate::released::projects;
+
+    fn check(language: &str, script: &str) -> Result<()> {
         let operator = (!matches!(language, "javascript" | "c")).then_some("operator");
         for template in ["chain", "machine", "batch", "graph"]
             .into_iter()
             .chain(operator)
         {
-            super::projects::check("3c31281c", &format!("{language}-{template}"), script)?;
+            projects::check("3c31281c", &format!("{language}-{template}"), script)?;
         }
+        Ok(())
     }
-    Ok(())
+
+    #[test]
+    fn rust() -> Result<()> {
+        let _target = configurator_tests::shell::lock_cargo_target()?;
+        check("rust", "cargo test --tests")
+    }
+
+    #[test]
+    fn go() -> Result<()> {
+        check("go", "go test ./...")
+    }
+
+    #[test]
+    fn javascript() -> Result<()> {
+        check("javascript", "npm install; npm test")
+    }
+
+    #[test]
+    fn typescript() -> Result<()> {
+        check("typescript", "npm install; npm test")
+    }
+
+    #[test]
+    fn python() -> Result<()> {
+        check(
+            "python",
+            "python3 -m venv .venv; PYTHONPATH=sdk .venv/bin/python -m unittest",
+        )
+    }
+
+    #[test]
+    fn c() -> Result<()> {
+        check("c", "python3 -m venv .venv; sh sdk/test.sh .")
+    }
 }
