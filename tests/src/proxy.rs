@@ -2,6 +2,7 @@
 
 use std::convert::Infallible;
 use std::fmt;
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::pin::Pin;
@@ -98,6 +99,8 @@ pub struct SeenRequest {
     pub path: String,
     /// The query string.
     pub query: String,
+    /// A hash of the body.
+    pub body_hash: u64,
     /// The proxy's own response, if it refused the request.
     pub refused: Option<Refused>,
 }
@@ -124,7 +127,7 @@ struct Shared {
     broken: AtomicU64,
 }
 
-type Upstream = Client<HttpsConnector<HttpConnector>, Incoming>;
+type Upstream = Client<HttpsConnector<HttpConnector>, Full<Bytes>>;
 type ResponseBody = BoxBody<Bytes, BoxError>;
 type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
@@ -402,11 +405,15 @@ async fn handle_request(
     authority: Authority,
     upstream: Arc<Upstream>,
 ) -> Result<Response<ResponseBody>, BoxError> {
+    let at = Instant::now();
+    let (mut head, body) = request.into_parts();
+    let body = body.collect().await?.to_bytes();
     let mut seen = SeenRequest {
-        at: Instant::now(),
-        method: request.method().clone(),
-        path: request.uri().path().to_owned(),
-        query: request.uri().query().unwrap_or_default().to_owned(),
+        at,
+        method: head.method.clone(),
+        path: head.uri.path().to_owned(),
+        query: head.uri.query().unwrap_or_default().to_owned(),
+        body_hash: BuildHasherDefault::<DefaultHasher>::new().hash_one(&body),
         refused: None,
     };
     let rule = locked(&shared.rule).clone();
@@ -437,13 +444,14 @@ async fn handle_request(
         }
     }
     locked(&shared.seen).push(seen);
-    let (mut head, body) = request.into_parts();
     let mut uri = head.uri.into_parts();
     uri.scheme = Some(Scheme::HTTPS);
     uri.authority = Some(authority);
     head.uri = Uri::from_parts(uri)?;
     head.version = Version::HTTP_11;
-    let response = upstream.request(Request::from_parts(head, body)).await?;
+    let response = upstream
+        .request(Request::from_parts(head, Full::new(body)))
+        .await?;
     Ok(response.map(|body| {
         let body = ForwardedBody {
             body,

@@ -11,12 +11,13 @@ use crate::faults::scene::{Options, Scene};
 const REFUSALS: usize = 8;
 
 /// Returns the group of requests that back off together. All Vault requests form one group. The API requests for each object form a
-/// separate group.
+/// separate group. The path of a POST names only the kind, so its body tells concurrent access reviews and Events apart.
 fn group(seen: &SeenRequest) -> Option<String> {
     let is_namespace_read =
         seen.path.starts_with("/api/v1/namespaces/") && seen.path.matches('/').count() == 4;
     match seen.path.starts_with("/v1/") {
         true => Some("vault".into()),
+        false if seen.method == http::Method::POST => Some(format!("{seen} {}", seen.body_hash)),
         false => (!is_namespace_read).then(|| seen.to_string()),
     }
 }
