@@ -3,12 +3,14 @@
 use super::ObservedState;
 use crate::host_context::Volatile;
 use crate::resource::{ConfiguratorSpec, DeletionBySpec};
+use crate::sinks::is_safe;
 
 const KEYS: &str = "spec.capabilities has rules for the config store, which each host keeps in memory, so a restart or a hand-over loses \
     the handlers' keys; configure etcd, or a volume for a single host";
 const STATE: &str = "the host keeps records or secrets of this Configurator in memory. After a restart, it refuses sets and machines until \
-    you run `configurator store reseal`, and can miss cleanups and lose generated secrets; apply the output of `configurator rbac \
-    --cluster-store` and start the host with --cluster-store, or configure a volume, or both etcd and Vault";
+    you run `configurator store reseal`. It can miss cleanups and ticks, repeat HTTP requests, and lose generated secrets and earlier \
+    source code; apply the output of `configurator rbac --cluster-store` and start the host with --cluster-store, or configure a volume, \
+    or both etcd and Vault";
 
 /// Returns whether a restart loses what the handlers wrote to the config store.
 pub(crate) fn loses_keys(volatile: Volatile, spec: &ConfiguratorSpec) -> bool {
@@ -17,11 +19,25 @@ pub(crate) fn loses_keys(volatile: Volatile, spec: &ConfiguratorSpec) -> bool {
 
 /// Returns whether a restart loses records or secrets that the Configurator needs.
 pub(crate) fn loses_state(volatile: Volatile, spec: &ConfiguratorSpec) -> bool {
-    let is_sealed = spec.sets.is_some() || spec.machine.is_some();
+    let needs_secrets = has_sealed_records(spec) || !spec.capabilities.secretstore.is_empty();
+    let needs_records = has_sealed_records(spec) || has_plain_records(spec);
+    (volatile.records && needs_records) || (volatile.secrets && needs_secrets)
+}
+
+/// Sets, machines and the idempotency keys of HTTP requests depend on the state key.
+fn has_sealed_records(spec: &ConfiguratorSpec) -> bool {
+    let mut methods = spec.capabilities.http.iter().flat_map(|rule| &rule.methods);
+    spec.sets.is_some() || spec.machine.is_some() || methods.any(|method| !is_safe(method))
+}
+
+fn has_plain_records(spec: &ConfiguratorSpec) -> bool {
     let has_ledger = spec.deletion.by == DeletionBySpec::Ledger && !spec.deletion.phases.is_empty();
-    let has_secrets = !spec.capabilities.secretstore.is_empty();
-    (volatile.records && (is_sealed || has_ledger))
-        || (volatile.secrets && (is_sealed || has_secrets))
+    let schedule = spec.watch.schedule.as_ref();
+    let has_ticks = schedule.is_some_and(|schedule| schedule.catch_up == Some(true));
+    let has_source = spec
+        .all_modules()
+        .any(|module| module.spec.source.is_some());
+    has_ledger || has_ticks || has_source
 }
 
 /// Returns the status, the reason and the message, or `None` if a restart loses nothing.
@@ -45,6 +61,10 @@ mod tests {
     fn only_the_data_that_a_configurator_needs_counts() {
         let phases = json!([{"name": "cleanup"}]);
         let secrets = json!({"secretstore": [{"names": ["*"], "verbs": ["create"]}]});
+        let http = |method| json!({"capabilities": {"http": [{"hosts": ["a"], "methods": ["GET", method]}]}});
+        let ticks =
+            |catch_up| json!({"watch": {"schedule": {"cron": "@daily", "catchUp": catch_up}}});
+        let source = json!({"source": {"language": "python", "inline": "pass"}});
         for (mut spec, needs_records, needs_secrets) in [
             (json!({}), false, false),
             (json!({"sets": {}}), true, true),
@@ -55,8 +75,14 @@ mod tests {
                 false,
             ),
             (json!({"capabilities": secrets}), false, true),
+            (http("HEAD"), false, false),
+            (http("POST"), true, true),
+            (ticks(false), false, false),
+            (ticks(true), true, false),
+            (json!({"modules": {"other": source}}), true, false),
         ] {
-            spec["watch"] = json!({"apiVersion": "v1", "kind": "Service"});
+            spec["watch"]["apiVersion"] = json!("v1");
+            spec["watch"]["kind"] = json!("Service");
             spec["module"] = json!({"file": "a.wasm"});
             let parsed = serde_json::from_value(spec.clone()).unwrap();
             let loses = |records, secrets| {
