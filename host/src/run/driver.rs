@@ -43,7 +43,7 @@ use crate::run::turn::{Checkpoint, MachineMemory, SetClaim};
 use crate::sets::SetRun;
 use crate::shards::Permit;
 use crate::sinks::response_budget::{PausedResponses, RunResponses};
-use crate::telemetry::redaction::{Reach, Redact as _, Redacted, Redactor, Source};
+use crate::telemetry::redaction::{Redact as _, Redacted, Redactor, Source};
 
 /// The state needed to resume a paused run or machine.
 #[derive(Debug)]
@@ -300,14 +300,7 @@ impl Driver {
             &executed.results,
         );
         self.learn(sources).await;
-        // A server may echo secrets from the request in its error message, which the next handler receives.
-        for fault in executed
-            .results
-            .iter_mut()
-            .filter_map(|result| result.error.as_mut())
-        {
-            fault.message = self.redactor.text(Reach::Data, &fault.message, "");
-        }
+        self.redactor.errors(&mut executed.results);
 
         self.own_writes.extend(executed.own_writes);
         self.has_written |= executed.has_written;
@@ -337,10 +330,8 @@ impl Driver {
         results: &[RequestResult],
     ) -> Step {
         for step in &mut unready.plan.steps {
-            if let PlannedAction::Keep(result) = &mut step.action
-                && let Some(fault) = &mut result.error
-            {
-                fault.message = self.redactor.text(Reach::Data, &fault.message, "");
+            if let PlannedAction::Keep(result) = &mut step.action {
+                self.redactor.errors(std::slice::from_mut(result));
             }
             let has_succeeded = match &step.action {
                 PlannedAction::Keep(result) => result.error.is_none(),

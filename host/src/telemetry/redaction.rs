@@ -218,6 +218,16 @@ impl Redactor {
             .text(text)
     }
 
+    /// Redacts errors for the next handler. A server may echo the secrets of a request in its message.
+    pub(crate) fn errors(&self, results: &mut [RequestResult]) {
+        for fault in results
+            .iter_mut()
+            .filter_map(|result| result.error.as_mut())
+        {
+            fault.message = self.text(Reach::Data, &fault.message, "");
+        }
+    }
+
     pub(crate) fn value(&self, place: Reach, value: Value, visible: &str) -> Value {
         match self.is_empty() {
             true => value,

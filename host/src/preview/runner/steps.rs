@@ -12,7 +12,7 @@ use crate::effects::executor::{IdempotencyKeys, ReadyConditions, SendContext};
 use crate::run::steps::{Next, Performer};
 use crate::sets::{SetContext, SetRun};
 use crate::sinks::response_budget::{PausedResponses, RunResponses};
-use crate::telemetry::redaction::{Reach, Redactor, Source};
+use crate::telemetry::redaction::{Redactor, Source};
 
 /// A run on dry-run sinks. It ends where a real run would wait or retry.
 pub(super) struct PreviewRun<'a> {
@@ -119,14 +119,7 @@ impl Performer for PreviewRun<'_> {
             .executor
             .preview(plan, sending, &runner.journal)
             .await;
-        // As in a real run, the next handler does not receive the secrets that a server echoes.
-        let redactor = runner.journal.redactor();
-        for fault in results
-            .iter_mut()
-            .filter_map(|result| result.error.as_mut())
-        {
-            fault.message = redactor.text(Reach::Data, &fault.message, "");
-        }
+        runner.journal.redactor().errors(&mut results);
         self.refusals = results
             .iter()
             .filter_map(|result| result.error.clone())
