@@ -186,3 +186,70 @@ fn is_usable(token: &str) -> bool {
 pub(super) fn unavailable(message: impl Into<String>) -> Fault {
     Fault::new(FaultKind::HttpUnavailable, message)
 }
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    const URL: &str = "https://id.example";
+    const BODIES: [&str; 4] = [
+        r#"{"access_token": "hunter22", "token_type": "Bearer", "expires_in": "60"}"#,
+        "<R><AssumeRoleWithWebIdentityResult><Credentials><AccessKeyId>hunter22</AccessKeyId><SecretAccessKey>hunter22</SecretAccessKey>\
+        <SessionToken>hunter22</SessionToken><Expiration>2030-01-01T00:00:00Z</Expiration></Credentials></AssumeRoleWithWebIdentityResult></R>",
+        r#"{"error": "invalid_client", "error_description": "hunter22"}"#,
+        "<R><Error><Code>AccessDenied</Code><Message>hunter22</Message></Error></R>",
+    ];
+    const DAMAGE: &str = r#"([<>/"\\ \n0-9ä-]|\\n|&#10;|&a;|</?a>|<!\[CDATA\[a\]\]>|<!DOCTYPE a>|<!--a-->|<\?a\?>|e999|hunter22){0,4}"#;
+
+    fn read(status: u16, body: Vec<u8>) -> [Result<Issued, Fault>; 2] {
+        let response = HttpResponse {
+            status,
+            headers: Vec::new(),
+            body,
+        };
+        [
+            oauth::token_of(URL, &response),
+            sts::keys_of(URL, &response, "hunter22".into()),
+        ]
+    }
+
+    #[test]
+    fn each_login_accepts_only_its_own_response() {
+        let accepted = BODIES.map(|body| read(200, body.into()).map(|issued| issued.is_ok()));
+        assert_eq!(
+            accepted,
+            [[true, false], [false, true], [false; 2], [false; 2]]
+        );
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(configurator_tiers::cases(200, 50_000)))]
+
+        #[test]
+        fn a_damaged_response_gives_values_for_headers_or_a_fault_without_secrets(
+            body in prop::sample::select(BODIES.to_vec()),
+            status in prop::sample::select(vec![200_u16, 400]),
+            edits in prop::collection::vec((any::<prop::sample::Index>(), 0..3_usize, DAMAGE), 1..3),
+        ) {
+            let mut body = Vec::from(body);
+            for (at, removed, inserted) in edits {
+                let at = at.index(body.len() - removed);
+                body.splice(at..at + removed, inserted.bytes());
+            }
+            for issued in read(status, body) {
+                let values = match issued {
+                    Ok((Token::Bearer(token), _)) => vec![token],
+                    Ok((Token::Aws(keys), _)) => vec![keys.id, keys.secret, keys.session_token.unwrap()],
+                    Err(fault) => {
+                        prop_assert!(!fault.message.contains("hunter"), "{}", fault.message);
+                        continue;
+                    }
+                };
+                prop_assert_eq!(status, 200);
+                prop_assert!(values.iter().all(|value| HeaderValue::from_str(value).is_ok()), "{:?}", values);
+            }
+        }
+    }
+}

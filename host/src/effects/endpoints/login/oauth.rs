@@ -65,7 +65,7 @@ fn token_request(login: &OAuth2, (id, secret): (String, String)) -> Option<oauth
     built.into_inner()
 }
 
-fn token_of(url: &str, response: &HttpResponse) -> Result<Issued, Fault> {
+pub(super) fn token_of(url: &str, response: &HttpResponse) -> Result<Issued, Fault> {
     let start = response.body.get(..4 * MAX_TOKEN).unwrap_or(&response.body);
     let body: Value =
         serde_json::from_slice(&configurator_files::to_utf8(start)).unwrap_or_default();

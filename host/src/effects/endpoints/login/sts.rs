@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use configurator_core::endpoint::login::WebIdentity;
 use configurator_core::fault::Fault;
+use configurator_core::result::HttpResponse;
 use configurator_core::time::Timestamp;
 use oauth2::url::form_urlencoded::Serializer;
 use serde::Deserialize;
@@ -78,6 +79,11 @@ pub(super) async fn assume_role(
         .append_pair("WebIdentityToken", &token)
         .finish();
     let response = attempt.post("text/xml", None, form.into()).await?;
+    keys_of(&identity.server.url, &response, token)
+}
+
+/// Reads the response to an exchange of `token`.
+pub(super) fn keys_of(url: &str, response: &HttpResponse, token: String) -> Result<Issued, Fault> {
     let start = response.body.get(..4 * MAX_TOKEN).unwrap_or(&response.body);
     let body: Response = quick_xml::de::from_reader(start).unwrap_or_default();
     let issued = body.assume_role_with_web_identity_result.credentials;
@@ -88,12 +94,7 @@ pub(super) async fn assume_role(
     ]
     .map(|value| value.trim().to_owned());
     if response.status != 200 || !values.iter().all(|value| is_usable(value)) {
-        return Err(refusal(
-            &identity.server.url,
-            &response,
-            &body.error.code,
-            &ERRORS,
-        ));
+        return Err(refusal(url, response, &body.error.code, &ERRORS));
     }
     let [id, secret, session_token] = values;
     let keys = Keys {
