@@ -93,9 +93,10 @@ async fn a_host_polls_the_store_only_without_the_verb_watch() -> Result<()> {
     };
     scene.hosts.push(host()?);
 
-    // The first set includes the start of the host, and a late event costs further reads.
+    // A set costs 10 requests, and reads its history once more if its run has waited for a member. The first set includes the start of
+    // the host, and a late event costs further reads.
     let mut costs = Vec::new();
-    while costs.len() < 3 || costs.last() != Some(&10) {
+    while costs.len() < 3 || !matches!(costs.last(), Some(10 | 11)) {
         assert!(costs.len() < 12, "{costs:?}");
         let (before, sets) = (requests(&cluster)?.len(), costs.len() + 1);
         scene.create(&format!("g{sets}"), &["shop"], 1);
