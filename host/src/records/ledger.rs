@@ -6,8 +6,8 @@
 //! An object can reappear with the same uid while the host removes its record, because a label selects it again. Each new record therefore
 //! gets a random number, its *nonce*. A removal applies only to the record with that nonce.
 
-use std::collections::{BTreeSet, HashMap};
-use std::sync::Arc;
+use std::collections::{BTreeSet, HashMap, VecDeque};
+use std::sync::{Arc, Weak};
 
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
@@ -28,7 +28,12 @@ pub struct Ledger {
     prefix: String,
     /// The objects that are recorded, by uid.
     recorded: Arc<Mutex<HashMap<String, KnownRecord>>>,
+    /// The records whose removal is pending. Each counts for as long as its [`EndedRecord`] exists.
+    ended: Arc<Mutex<VecDeque<Weak<Entry>>>>,
 }
+
+/// The key and the text of a record.
+type Entry = (String, String);
 
 struct KnownRecord {
     nonce: u64,
@@ -57,8 +62,7 @@ const fn is_zero(nonce: &u64) -> bool {
 /// A record that is due for removal. A later record of the same object has another nonce and stays.
 #[derive(Debug)]
 pub struct EndedRecord {
-    key: String,
-    text: String,
+    entry: Arc<Entry>,
 }
 
 impl Ledger {
@@ -69,15 +73,19 @@ impl Ledger {
             store,
             prefix: format!("{PREFIX}{configurator_uid}/"),
             recorded: Arc::default(),
+            ended: Arc::default(),
         }
     }
 
-    /// Returns all recorded objects with their uids.
+    /// Returns the recorded objects with their uids. Omits the records that await their [removal](Self::end).
     ///
     /// # Errors
     /// Fails if the store cannot be read.
     pub async fn read(&self) -> Result<Vec<(ObjectRef, String)>, Fault> {
-        let entries = self.store.scan(&self.prefix).await?;
+        // The scan can still find a record whose removal completes meanwhile.
+        let ended = self.pending_removals();
+        let mut entries = self.store.scan(&self.prefix).await?;
+        entries.retain(|entry| !ended.contains(entry));
         let mut found = Vec::with_capacity(entries.len());
         let mut recorded = self.recorded.lock();
         for (key, value) in entries {
@@ -200,12 +208,26 @@ impl Ledger {
     /// it handles the object.
     #[must_use]
     pub fn end(&self, key: &ObjectRef, uid: &str) -> Option<EndedRecord> {
-        let mut recorded = self.recorded.lock();
-        let nonce = recorded.remove(uid)?.nonce;
-        Some(EndedRecord {
-            key: self.key(uid),
-            text: serialize_record(key, nonce),
-        })
+        let nonce = self.recorded.lock().remove(uid)?.nonce;
+        let entry = Arc::new((self.key(uid), serialize_record(key, nonce)));
+        let mut ended = self.ended.lock();
+        while ended
+            .front()
+            .is_some_and(|oldest| oldest.strong_count() == 0)
+        {
+            ended.pop_front();
+        }
+        ended.push_back(Arc::downgrade(&entry));
+        Some(EndedRecord { entry })
+    }
+
+    fn pending_removals(&self) -> BTreeSet<Entry> {
+        let ended = self.ended.lock();
+        ended
+            .iter()
+            .filter_map(Weak::upgrade)
+            .map(Arc::unwrap_or_clone)
+            .collect()
     }
 
     /// Removes a record, unless a host has recorded the object again meanwhile.
@@ -213,7 +235,7 @@ impl Ledger {
     /// # Errors
     /// Fails if the store cannot be written. The host will then detect the deletion again.
     pub async fn remove(&self, ended: EndedRecord, fences: &[Fence]) -> Result<(), Fault> {
-        let EndedRecord { key, text } = ended;
+        let (key, text) = Entry::clone(&ended.entry);
         let conditions = [Condition::equals(key.as_str(), text)];
         let removal = vec![Write::Delete(key)];
         self.store
@@ -357,6 +379,25 @@ mod tests {
         let second = other.end(&key, "uid").unwrap();
         other.remove(second, &[]).await.unwrap();
         assert_eq!(store.scan("ledger/").await.unwrap(), []);
+    }
+
+    #[tokio::test]
+    async fn a_read_omits_a_record_while_its_removal_is_pending() {
+        let ledger = Ledger::new(Arc::new(EmbeddedConfigStore::memory()), "c");
+        let key = ObjectRef {
+            namespace: "shop".into(),
+            name: "web".into(),
+        };
+        let objects = [(key.clone(), "uid".to_owned())];
+        ledger.record(&objects, &[]).await.unwrap();
+        let given_up = ledger.end(&key, "uid").unwrap();
+        assert_eq!(ledger.read().await.unwrap(), []);
+        drop(given_up);
+        assert_eq!(ledger.read().await.unwrap(), objects);
+        // A later record of the same object counts.
+        let _pending = ledger.end(&key, "uid").unwrap();
+        ledger.record(&objects, &[]).await.unwrap();
+        assert_eq!(ledger.read().await.unwrap(), objects);
     }
 
     #[tokio::test]

@@ -129,13 +129,11 @@ async fn execute(context: &RunContext, cleanup: Cleanup) -> Option<Leftover> {
     } = cleanup;
     let permit = permit.as_deref();
     let removing = async {
-        if let Err(fault) = remove_stored(context, &key, &uid, permit).await {
-            tracing::warn!(object = %key, %fault, "the stored data of a deleted object could not be removed; the host retries at its next start");
-        }
         let Records::All(recorded) = records else {
+            remove_stored(context, &key, &uid, permit).await;
             return None;
         };
-        let removed = remove_record(context, &key, &uid, recorded, permit).await;
+        let removed = remove_all(context, &key, &uid, recorded, permit).await;
         if let Err(fault) = &removed {
             tracing::warn!(object = %key, %fault, "a deletion could not be recorded; the host handles it again later");
         }
@@ -192,7 +190,13 @@ pub(crate) async fn stored_objects(
 }
 
 /// Removes an object's machine state and idempotency records, if the API no longer has the object.
-async fn remove_stored(
+async fn remove_stored(context: &RunContext, key: &ObjectRef, uid: &str, permit: Option<&Permit>) {
+    if let Err(fault) = try_remove_stored(context, key, uid, permit).await {
+        tracing::warn!(object = %key, %fault, "the stored data of a deleted object could not be removed; the host retries at its next start");
+    }
+}
+
+async fn try_remove_stored(
     context: &RunContext,
     key: &ObjectRef,
     uid: &str,
@@ -231,7 +235,7 @@ async fn exists(context: &RunContext, key: &ObjectRef, uid: &str) -> Result<bool
     Ok(object.is_some_and(|object| object.uid.as_deref() == Some(uid)))
 }
 
-async fn remove_record(
+async fn remove_all(
     context: &RunContext,
     key: &ObjectRef,
     uid: &str,
@@ -241,6 +245,8 @@ async fn remove_record(
     if let Some((ledger, recorded)) = context.ledger.as_ref().zip(recorded) {
         ledger.remove(recorded, Permit::fences_of(permit)).await?;
     }
+    // While the ledger has the object, a host may repeat its deletion, and needs the same state and idempotency keys.
+    remove_stored(context, key, uid, permit).await;
     match &context.finalizer {
         Some(finalizer) => {
             // The owner keeps its finalizer while its set still has members or the host is inspecting the set.

@@ -138,7 +138,9 @@ impl Listing {
         };
     }
 
+    /// Keeps the listing in progress from finding a deletion that has just ended.
     pub(super) fn forget(&mut self, uid: &str) {
+        self.recorded.retain(|(_, recorded)| recorded != uid);
         if self.is_reading() {
             self.forgotten.insert(uid.to_owned());
         }
@@ -597,4 +599,26 @@ fn is_leaving(configurator: &Configurator, object: &LazyObject) -> bool {
     let namespace = object.meta().namespace.as_deref();
     let is_excluded = namespace.is_some_and(|namespace| configurator.watch.excludes(namespace));
     awaits_finalizer || is_excluded || configurator.teardown().is_some()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_deletion_that_ends_during_a_listing_is_not_due_again() {
+        let object = |name: &str| {
+            let key = ObjectRef {
+                namespace: "shop".into(),
+                name: name.into(),
+            };
+            (key, format!("uid-{name}"))
+        };
+        let mut listing = Listing {
+            recorded: vec![object("a"), object("b")],
+            ..Listing::default()
+        };
+        listing.forget("uid-a");
+        assert_eq!(listing.recorded, [object("b")]);
+    }
 }

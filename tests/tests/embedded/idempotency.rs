@@ -285,6 +285,62 @@ async fn a_crash_at_any_write_repeats_no_effect() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_crash_at_any_write_of_a_cleanup_repeats_no_effect() -> Result<()> {
+    // Two writes store and remove the request. Two more remove the ledger's record and the cause.
+    for writes in 1..=4 {
+        let endpoint = Endpoint::start().await?;
+        let servers = StoreLocation::default().open().await?;
+        let mut declared = sender_configurator(&endpoint, "added");
+        declared["spec"]["deletion"] =
+            json!({"by": "Ledger", "phases": [{"name": "gone", "handler": "root"}]});
+        declared["spec"]["parameters"]["gone"] =
+            sender_configurator(&endpoint, "gone")["spec"]["parameters"]["root"].take();
+        let world = start(&endpoint, servers.clone()).await?;
+        world.apply(&declared).await?;
+        apply_and_settle(&world, &object("web", "A"), 1, &endpoint).await?;
+        let maps = world.objects("v1", "ConfigMap", "default").await?;
+        world.stop().await?;
+        maps.delete("web", &DeleteParams::default()).await?;
+
+        let (has_crashed, crashed) = watch::channel(false);
+        let crash = CrashAtWrite {
+            remaining: AtomicUsize::new(writes),
+            is_after_write: true,
+            has_crashed,
+        };
+        let config = Arc::new(InterceptedStore::new(servers.config.clone(), crash));
+        let world = start(
+            &endpoint,
+            Servers {
+                config,
+                ..servers.clone()
+            },
+        )
+        .await?;
+        world
+            .until("the host crashes", || async { Ok(*crashed.borrow()) })
+            .await?;
+        world.kill().await?;
+
+        let world = start(&endpoint, servers.clone()).await?;
+        for prefix in ["ledger/", "effects/"] {
+            world
+                .until("the records are gone", || async {
+                    Ok(servers.config.scan(prefix).await?.is_empty())
+                })
+                .await?;
+        }
+        world.stop().await?;
+        assert_eq!(
+            endpoint.effects(),
+            ["added", "gone"],
+            "killed at write {writes}"
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_batch_request_takes_effect_again_only_when_the_members_change() -> Result<()> {
     let endpoint = Endpoint::start().await?;
     let servers = StoreLocation::default().open().await?;
