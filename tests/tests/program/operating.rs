@@ -61,6 +61,13 @@ fn run(cluster: &Cluster, line: &str) -> Program {
     isolated_program(&cluster.sandbox, line).env("KUBECONFIG", "kubeconfig")
 }
 
+/// Runs a command, and ignores its warnings. They begin whenever the host has reported the failure of [`READER`].
+fn stdout(program: Program) -> Result<String> {
+    let output = program.output()?;
+    anyhow::ensure!(output.status.success(), "it failed: {output:?}");
+    Ok(String::from_utf8(output.stdout)?)
+}
+
 /// Runs a command until its output contains a text.
 fn until_printed(cluster: &Cluster, line: &str, part: &str) -> Result<String> {
     until(part, WAIT_TIMEOUT, || {
@@ -132,6 +139,7 @@ fn suspend_and_resume_report_the_previous_state() -> Result<()> {
     lines += &normalize(
         &until_printed(&cluster, "get", "Suspended")?
             .lines()
+            .take(2)
             .map(|line| Vec::from_iter(line.split_whitespace().take(4)).join(" ") + "\n")
             .collect::<String>(),
     );
@@ -158,14 +166,14 @@ fn namespaces_select_configurators_and_an_ambiguous_name_is_refused() -> Result<
     let cluster = start(&[READER, TENANT])?;
     let mut lines = String::new();
     for line in ["get -o name", "get -o name -n shop", "get -o name -A"] {
-        lines += &format!("{line}: {:?}\n", run(&cluster, line).succeeds()?);
+        lines += &format!("{line}: {:?}\n", stdout(run(&cluster, line))?);
     }
     for line in [
         "status reader",
         "status /reader -n shop",
         "status shop/reader",
     ] {
-        let printed = run(&cluster, line).succeeds()?;
+        let printed = stdout(run(&cluster, line))?;
         lines += &format!("{line}: {}\n", printed.lines().next().unwrap());
     }
     for line in [
@@ -189,16 +197,16 @@ fn namespaces_select_configurators_and_an_ambiguous_name_is_refused() -> Result<
         status a/b/c: error: invalid Configurator name "a/b/c"; write NAME or NAMESPACE/NAME
     "#]].assert_eq(&lines);
 
-    let json: Value = serde_json::from_str(&run(&cluster, "get -A -o json").succeeds()?)?;
-    let yaml: Value = configurator_yaml::from_str(&run(&cluster, "get -A -o yaml").succeeds()?)?;
+    let json: Value = serde_json::from_str(&stdout(run(&cluster, "get -A -o json"))?)?;
+    let yaml: Value = configurator_yaml::from_str(&stdout(run(&cluster, "get -A -o yaml"))?)?;
     for list in [json, yaml] {
         assert_eq!(list["items"][0]["kind"], "ClusterConfigurator");
         assert_eq!(list["items"][1]["spec"]["suspend"], true);
     }
-    let json: Value = serde_json::from_str(&run(&cluster, "status reader -o json").succeeds()?)?;
+    let json: Value = serde_json::from_str(&stdout(run(&cluster, "status reader -o json"))?)?;
     assert_eq!(json["kind"], "ClusterConfigurator");
     let yaml: Value =
-        configurator_yaml::from_str(&run(&cluster, "status shop/reader -o yaml").succeeds()?)?;
+        configurator_yaml::from_str(&stdout(run(&cluster, "status shop/reader -o yaml"))?)?;
     assert_eq!(yaml["kind"], "Configurator");
     Ok(())
 }
@@ -227,7 +235,7 @@ fn the_kubeconfig_is_found_like_kubectl_finds_it() -> Result<()> {
         ("shop:kubeconfig", "--namespace default"),
         ("shop", "--kubeconfig kubeconfig"),
     ] {
-        let names = get(arguments).env("KUBECONFIG", variable).succeeds()?;
+        let names = stdout(get(arguments).env("KUBECONFIG", variable))?;
         lines += &format!("KUBECONFIG={variable} {arguments}: {names:?}\n");
     }
     lines += &get("--context other").fails()?;
