@@ -1,4 +1,4 @@
-//! A config store wrapper that lets a test observe and block writes.
+//! A config store wrapper that lets a test observe, block and refuse writes.
 
 use std::sync::Arc;
 
@@ -16,6 +16,11 @@ pub trait Interceptor: Send + Sync + 'static {
     /// Runs before a write. `writes` holds the host's own writes, and is empty for the transaction of a request. The write executes after
     /// this returns.
     async fn before(&self, writes: &[Write], fences: &[Fence]);
+
+    /// Returns the fault of a write that must not execute.
+    fn refusal(&self, _writes: &[Write]) -> Option<Fault> {
+        None
+    }
 
     /// Runs after a write.
     async fn after(&self) {}
@@ -38,9 +43,12 @@ impl<I: Interceptor> InterceptedStore<I> {
         &self,
         writes: &[Write],
         fences: &[Fence],
-        write: impl Future<Output = T>,
-    ) -> T {
+        write: impl Future<Output = Result<T, Fault>>,
+    ) -> Result<T, Fault> {
         self.interceptor.before(writes, fences).await;
+        if let Some(fault) = self.interceptor.refusal(writes) {
+            return Err(fault);
+        }
         let written = write.await;
         self.interceptor.after().await;
         written

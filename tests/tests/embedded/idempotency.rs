@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use anyhow::Result;
 use async_trait::async_trait;
+use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::Write;
 use configurator_host::sinks::configstore::Fence;
 use configurator_tests::configurator;
@@ -244,15 +245,7 @@ async fn kill_at_each_write(is_after_write: bool) -> Result<usize> {
             is_after_write,
             has_crashed: has_crashed.clone(),
         };
-        let config = Arc::new(InterceptedStore::new(servers.config.clone(), crash));
-        let world = start(
-            &endpoint,
-            Servers {
-                config,
-                ..servers.clone()
-            },
-        )
-        .await?;
+        let world = start(&endpoint, intercepted(&servers, crash)).await?;
         world
             .apply(&sender_configurator(&endpoint, "the same"))
             .await?;
@@ -284,59 +277,106 @@ async fn a_crash_at_any_write_repeats_no_effect() -> Result<()> {
     Ok(())
 }
 
+/// Returns stores whose ledger has an object that was deleted while no host ran. Its cleanup sends `gone`.
+async fn with_due_cleanup(endpoint: &Endpoint) -> Result<Servers> {
+    let servers = StoreLocation::default().open().await?;
+    let mut declared = sender_configurator(endpoint, "added");
+    declared["spec"]["deletion"] =
+        json!({"by": "Ledger", "phases": [{"name": "gone", "handler": "root"}]});
+    declared["spec"]["parameters"]["gone"] =
+        sender_configurator(endpoint, "gone")["spec"]["parameters"]["root"].take();
+    let world = start(endpoint, servers.clone()).await?;
+    world.apply(&declared).await?;
+    apply_and_settle(&world, &object("web", "A"), 1, endpoint).await?;
+    let maps = world.objects("v1", "ConfigMap", "default").await?;
+    world.stop().await?;
+    maps.delete("web", &DeleteParams::default()).await?;
+    Ok(servers)
+}
+
+fn intercepted(servers: &Servers, interceptor: impl Interceptor) -> Servers {
+    Servers {
+        config: Arc::new(InterceptedStore::new(servers.config.clone(), interceptor)),
+        ..servers.clone()
+    }
+}
+
+async fn finish_cleanup(endpoint: &Endpoint, servers: &Servers) -> Result<()> {
+    let world = start(endpoint, servers.clone()).await?;
+    for prefix in ["ledger/", "effects/"] {
+        world
+            .until("the records are gone", || async {
+                Ok(servers.config.scan(prefix).await?.is_empty())
+            })
+            .await?;
+    }
+    world.stop().await
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_crash_at_any_write_of_a_cleanup_repeats_no_effect() -> Result<()> {
     // Two writes store and remove the request. Two more remove the ledger's record and the cause.
     for writes in 1..=4 {
         let endpoint = Endpoint::start().await?;
-        let servers = StoreLocation::default().open().await?;
-        let mut declared = sender_configurator(&endpoint, "added");
-        declared["spec"]["deletion"] =
-            json!({"by": "Ledger", "phases": [{"name": "gone", "handler": "root"}]});
-        declared["spec"]["parameters"]["gone"] =
-            sender_configurator(&endpoint, "gone")["spec"]["parameters"]["root"].take();
-        let world = start(&endpoint, servers.clone()).await?;
-        world.apply(&declared).await?;
-        apply_and_settle(&world, &object("web", "A"), 1, &endpoint).await?;
-        let maps = world.objects("v1", "ConfigMap", "default").await?;
-        world.stop().await?;
-        maps.delete("web", &DeleteParams::default()).await?;
-
+        let servers = with_due_cleanup(&endpoint).await?;
         let (has_crashed, crashed) = watch::channel(false);
         let crash = CrashAtWrite {
             remaining: AtomicUsize::new(writes),
             is_after_write: true,
             has_crashed,
         };
-        let config = Arc::new(InterceptedStore::new(servers.config.clone(), crash));
-        let world = start(
-            &endpoint,
-            Servers {
-                config,
-                ..servers.clone()
-            },
-        )
-        .await?;
+        let world = start(&endpoint, intercepted(&servers, crash)).await?;
         world
             .until("the host crashes", || async { Ok(*crashed.borrow()) })
             .await?;
         world.kill().await?;
 
-        let world = start(&endpoint, servers.clone()).await?;
-        for prefix in ["ledger/", "effects/"] {
-            world
-                .until("the records are gone", || async {
-                    Ok(servers.config.scan(prefix).await?.is_empty())
-                })
-                .await?;
-        }
-        world.stop().await?;
+        finish_cleanup(&endpoint, &servers).await?;
         assert_eq!(
             endpoint.effects(),
             ["added", "gone"],
             "killed at write {writes}"
         );
     }
+    Ok(())
+}
+
+/// Refuses to remove the records of a ledger.
+struct StuckLedger {
+    has_refused: watch::Sender<bool>,
+}
+
+#[async_trait]
+impl Interceptor for StuckLedger {
+    async fn before(&self, _: &[Write], _: &[Fence]) {}
+
+    fn refusal(&self, writes: &[Write]) -> Option<Fault> {
+        matches!(writes, [Write::Delete(key)] if key.starts_with("ledger/")).then(|| {
+            self.has_refused.send_replace(true);
+            Fault::new(FaultKind::ConfigstoreUnavailable, "the store is down")
+        })
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cleanup_whose_end_cannot_be_recorded_repeats_no_effect() -> Result<()> {
+    let endpoint = Endpoint::start().await?;
+    let servers = with_due_cleanup(&endpoint).await?;
+    // The second host also finds the idempotency record of an object that no longer exists.
+    for _ in 0..2 {
+        let (has_refused, refused) = watch::channel(false);
+        let stuck = intercepted(&servers, StuckLedger { has_refused });
+        let world = start(&endpoint, stuck).await?;
+        world
+            .until("the removal fails", || async { Ok(*refused.borrow()) })
+            .await?;
+        world.stop().await?;
+    }
+
+    let sent = endpoint.keys().len();
+    finish_cleanup(&endpoint, &servers).await?;
+    assert!(endpoint.keys().len() > sent, "the cleanup must run again");
+    assert_eq!(endpoint.effects(), ["added", "gone"]);
     Ok(())
 }
 
