@@ -136,10 +136,10 @@ fn an_operator_finds_a_failed_object_and_retries_it() -> Result<()> {
 fn suspend_and_resume_report_the_previous_state() -> Result<()> {
     let cluster = start(&[READER])?;
     let mut lines = run(&cluster, "suspend reader").succeeds()?;
+    until_printed(&cluster, "get", "Suspended")?;
     lines += &normalize(
-        &until_printed(&cluster, "get", "Suspended")?
+        &stdout(run(&cluster, "get"))?
             .lines()
-            .take(2)
             .map(|line| Vec::from_iter(line.split_whitespace().take(4)).join(" ") + "\n")
             .collect::<String>(),
     );
