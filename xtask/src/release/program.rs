@@ -67,4 +67,33 @@ mod tests {
             assert_eq!(require_static(&shell, &program).is_ok(), is_static);
         }
     }
+
+    #[test]
+    #[cfg(target_env = "gnu")]
+    fn a_static_program_needs_no_module_of_the_name_service() {
+        // The call has the effect of `hosts: module` in /etc/nsswitch.conf.
+        const MAIN: &str = r#"
+            unsafe extern "C" {
+                fn __nss_configure_lookup(database: *const c_char, services: *const c_char) -> c_int;
+            }
+            fn main() {
+                let resolves = || std::net::ToSocketAddrs::to_socket_addrs("localhost:0").is_ok();
+                unsafe { __nss_configure_lookup(c"hosts".as_ptr(), c"module".as_ptr()) };
+                let before = resolves();
+                use_builtin_services();
+                println!("{before} {}", resolves());
+            }"#;
+        let shell = Shell::new().unwrap();
+        let folder = shell.create_temp_dir().unwrap();
+        let program = folder.path().join("program");
+        let source = cargo::workspace().join("host/cli/src/name_service.rs");
+        cmd!(
+            shell,
+            "rustc - --edition=2024 -Ctarget-feature=+crt-static -o {program}"
+        )
+        .stdin(shell.read_file(source).unwrap() + MAIN)
+        .run()
+        .unwrap();
+        assert_eq!(cmd!(shell, "{program}").read().unwrap(), "false true");
+    }
 }
