@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 use xshell::cmd;
 
 use super::staging::TIMESTAMP;
-use super::{Staging, VERSION, modules, smoke_test};
+use super::{Staging, VERSION, licenses, modules, smoke_test};
 
 /// The public certificate authorities. The bundle in `/etc/ssl` would also contain the private ones of the build machine.
 const AUTHORITIES: &str = "/usr/share/ca-certificates/mozilla";
@@ -62,10 +62,7 @@ fn layer(staging: &Staging, program: &Path, modules: &[PathBuf]) -> Result<PathB
     let root = staging.scratch.join("rootfs");
     shell.copy_file(program, shell.create_dir(root.join("usr/local/bin"))?)?;
     modules::install(staging, modules, &root.join("usr/local"))?;
-    shell.copy_file(
-        "LICENSE",
-        shell.create_dir(root.join("usr/share/doc/configurator"))?,
-    )?;
+    licenses::install(staging, &root.join("usr/share/doc/configurator"))?;
     shell.write_file(
         root.join("etc/ssl/certs/ca-certificates.crt"),
         certificates(staging)?,

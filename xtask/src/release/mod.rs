@@ -4,6 +4,7 @@ mod archive;
 mod chart;
 mod github;
 mod image;
+mod licenses;
 mod modules;
 mod program;
 mod sbom;

@@ -14,6 +14,27 @@ use crate::cargo;
 
 /// Writes the SBOM. It omits the dependencies of tests, build scripts and macros.
 pub fn build(staging: &Staging) -> Result<()> {
+    let text = format!("{:#}\n", document(&dependency_tree(staging)?)?);
+    Ok(staging
+        .shell
+        .write_file(staging.artifact("cdx.json"), text)?)
+}
+
+/// Returns the package URLs of the crates that the SBOM lists.
+pub fn package_urls(staging: &Staging) -> Result<BTreeSet<String>> {
+    let tree = dependency_tree(staging)?;
+    Ok(tree
+        .lines()
+        .filter_map(parse)
+        .map(|(_, purl, _)| purl)
+        .collect())
+}
+
+pub fn package_url(name: &str, version: &str) -> String {
+    format!("pkg:cargo/{name}@{}", version.replace('+', "%2B"))
+}
+
+fn dependency_tree(staging: &Staging) -> Result<String> {
     let cargo = cargo::program();
     let tree = || {
         cmd!(
@@ -28,10 +49,7 @@ pub fn build(staging: &Staging) -> Result<()> {
     for (depth, rest) in modules.lines().filter_map(|line| line.split_once('|')) {
         lines += &format!("\n{}|{rest}", depth.parse::<usize>()? + 1);
     }
-    let text = format!("{:#}\n", document(&lines)?);
-    Ok(staging
-        .shell
-        .write_file(staging.artifact("cdx.json"), text)?)
+    Ok(lines)
 }
 
 /// Converts the output of `cargo tree` to a CycloneDX document.
@@ -73,7 +91,7 @@ fn parse(line: &str) -> Option<(usize, String, Value)> {
     // Older crates separate alternative licenses with a slash.
     let license = Vec::from_iter(fields.next()?.split('/').map(str::trim)).join(" OR ");
     let license = (!license.is_empty()).then(|| json!({"expression": license}));
-    let purl = format!("pkg:cargo/{name}@{}", version.replace('+', "%2B"));
+    let purl = package_url(name, version);
     let component = json!({
         "type": if depth == 0 { "application" } else { "library" },
         "bom-ref": purl,

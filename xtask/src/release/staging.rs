@@ -20,7 +20,8 @@ pub struct Staging {
     pub scratch: PathBuf,
     /// The folder for the artifacts.
     pub output: PathBuf,
-    is_rehearsal: bool,
+    /// True if the artifacts come from the builds of the tests.
+    pub is_rehearsal: bool,
 }
 
 impl Staging {
