@@ -13,6 +13,7 @@ use serde_json::json;
 
 use crate::guest::default_module_cache;
 use crate::listing::{Listing, OutputArgs, Row};
+use crate::settings::Settings;
 use crate::style::{BAD, FAINT, GOOD};
 
 /// The note shown for cache entries that this build of the host does not use.
@@ -64,9 +65,14 @@ impl CacheFolderArgs {
     /// Opens the folder, and creates it if needed.
     ///
     /// # Errors
-    /// Fails if the folder is unusable or writable by other users.
+    /// Fails if the host's settings are invalid, or the folder is unusable or writable by other users.
     pub fn open(&self) -> anyhow::Result<CacheFolder> {
-        let folder = self.module_cache.clone();
+        let folder = match (&self.module_cache, std::env::var_os("CONFIGURATOR_CONFIG")) {
+            (None, Some(file)) if !file.is_empty() => {
+                Settings::read(Some(file.as_ref()), &json!({}))?.module_cache
+            }
+            (folder, _) => folder.clone(),
+        };
         let folder = folder.or_else(default_module_cache);
         let folder = folder.context("no cache folder found; pass --module-cache")?;
         Ok(CacheFolder::open(&GuestOptions {

@@ -92,6 +92,26 @@ impl Cache {
 }
 
 #[test]
+fn the_settings_of_a_pod_name_the_cache() -> Result<()> {
+    let (cache, other) = (Cache::new()?, tempfile::tempdir()?);
+    let settings = tempfile::NamedTempFile::new()?;
+    fs::write(
+        &settings,
+        format!("module_cache = '{}'", cache.path().display()),
+    )?;
+    let list = || {
+        Program::new("cache")
+            .arg("list")
+            .without_env("CONFIGURATOR_MODULE_CACHE")
+            .env("CONFIGURATOR_CONFIG", settings.path())
+    };
+    assert_eq!(list().succeeds()?, cache.program("list").succeeds()?);
+    let printed = list().arg("--module-cache").arg(other.path()).succeeds()?;
+    assert!(printed.contains("0 files, 0 bytes"), "{printed}");
+    Ok(())
+}
+
+#[test]
 fn an_operator_can_list_verify_and_remove_damaged_cache_files() -> Result<()> {
     let cache = Cache::new()?;
     expect![[r#"
