@@ -86,7 +86,7 @@ impl Refusal {
             }
             (Self::Escalation, _) => {
                 return format!(
-                    "it grants permissions that the Configurator's account lacks; to allow that, add {} to spec.capabilities.kubernetes, and apply the output of `configurator rbac`: {}",
+                    "it grants permissions that the Configurator's account lacks; to allow that, add {} to spec.capabilities.kubernetes, and apply the output of `configurator rbac --separate -f FILE`: {}",
                     delegation::rule_for(key.namespace()),
                     Self::Other.explain(key, message, is_member, is_chart)
                 );

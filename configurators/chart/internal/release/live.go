@@ -74,7 +74,7 @@ func (l *live) keep(q question, result configurator.RequestResult) error {
 	if fault := result.Error; fault != nil && fault.Kind == configurator.ResourcePermission {
 		if fault.Status != nil {
 			// A new role starts no run.
-			return configurator.Retry(fault.Message + "; apply the roles that `configurator rbac` prints")
+			return configurator.Retry(fault.Message + "; apply the roles that `configurator rbac --separate -f FILE` prints")
 		}
 		l.refused[q.id] = fault.Message
 		return nil
@@ -128,7 +128,7 @@ func (l *live) require(ids []manifest.ID) error {
 	if len(rules) == 0 {
 		return nil
 	}
-	return fmt.Errorf("the release needs further permissions; add %s to the Configurator's spec.capabilities.kubernetes, and apply the output of `configurator rbac` (%s)",
+	return fmt.Errorf("the release needs further permissions; add %s to the Configurator's spec.capabilities.kubernetes, and apply the output of `configurator rbac --separate -f FILE` (%s)",
 		strings.Join(slices.Sorted(maps.Keys(rules)), ", "), refusal)
 }
 

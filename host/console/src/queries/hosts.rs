@@ -230,7 +230,7 @@ pub fn message(doubt: &Doubt) -> String {
     match doubt {
         Doubt::NoHost => "no host is alive, or none can renew its Lease; check the hosts' Pods, logs and permissions".to_owned(),
         Doubt::Unwatched => "a host cannot watch the Configurators, so it misses their changes; check the hosts' logs and permissions".to_owned(),
-        Doubt::Unwritten => "a host cannot write the status or the Lease that claims this Configurator; check the hosts' logs and the quota on Leases, and apply the output of `configurator rbac`".to_owned(),
+        Doubt::Unwritten => "a host cannot write the status or the Lease that claims this Configurator; check the hosts' logs and the quota on Leases, and compare their roles with the output of `configurator rbac`".to_owned(),
         Doubt::OnlyOtherHosts => "no host runs this Configurator, although other hosts are alive; check the Pods and the scope of its hosts".to_owned(),
         Doubt::UnheldShards(unheld, total) => format!("{unheld} of {total} shards have no holder, so their objects wait; check the hosts' logs"),
         Doubt::Outdated => "the status is older than the spec, and does not reflect the latest change yet".to_owned(),

@@ -9,8 +9,8 @@ const KEYS: &str = "spec.capabilities has rules for the config store, which each
     the handlers' keys; configure etcd, or a volume for a single host";
 const STATE: &str = "the host keeps records or secrets of this Configurator in memory. After a restart, it refuses sets and machines until \
     you run `configurator store reseal`. It can miss cleanups and ticks, repeat HTTP requests, and lose generated secrets and earlier \
-    source code; apply the output of `configurator rbac --cluster-store` and start the host with --cluster-store, or configure a volume, \
-    or both etcd and Vault";
+    source code; apply the output of `configurator rbac --cluster-store --separate` and start the host with --cluster-store, or \
+    configure a volume with --data-dir, or both etcd and Vault";
 
 /// Returns whether a restart loses what the handlers wrote to the config store.
 pub(crate) fn loses_keys(volatile: Volatile, spec: &ConfiguratorSpec) -> bool {

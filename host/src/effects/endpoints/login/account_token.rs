@@ -126,7 +126,7 @@ pub(in crate::effects::endpoints) async fn check_permission(
     };
     match is_denied {
         true => Err(format!(
-            "no role allows `create` on serviceaccounts/token for the {account}; apply the roles that `configurator rbac` prints"
+            "no role allows `create` on serviceaccounts/token for the {account}; apply the roles that `configurator rbac --separate -f FILE` prints"
         )),
         false => Ok(()),
     }

@@ -71,6 +71,12 @@ async fn a_host_stays_in_memory_only_if_the_cluster_denies_access() -> Result<()
     scene.shell(
         r#"kubectl wait --for 'jsonpath={.status.conditions[?(@.type=="Durable")].reason}=StateInMemory' clusterconfigurator/shops clusterconfigurator/orders"#,
     );
+    // Without `--separate`, the remedy would replace the roles of the Configurators.
+    let statuses = cluster.kubectl("get clusterconfigurators --output json", "");
+    assert!(
+        statuses.contains("rbac --cluster-store --separate`"),
+        "{statuses}"
+    );
     drop(in_memory);
 
     // A host that must use the store waits for the permissions.
