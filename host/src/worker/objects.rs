@@ -53,40 +53,7 @@ impl Worker {
         let held = claim.held();
         let before = std::mem::replace(&mut self.held_shards, held.clone());
         if before.difference(&held).next().is_some() {
-            let is_released = |uid: &str| !held.contains(&claim.shard_of(uid));
-            if let Some(ledger) = &self.parts.context.ledger {
-                ledger.release_objects(is_released);
-            }
-            if let Some(finalizer) = &self.parts.context.finalizer {
-                finalizer.forget_objects(is_released);
-            }
-            if let Some(sets) = &self.parts.context.sets {
-                sets.release_owners(is_released);
-            }
-            if let Some(restores) = &self.parts.context.restores {
-                restores.marks.release_objects(is_released);
-            }
-            self.inspections.release(is_released);
-            self.failures.release(is_released);
-            self.commands.release(is_released);
-            self.parts
-                .context
-                .series
-                .machines()
-                .retain(|uid| !is_released(uid));
-            let now = self.now();
-            let actions = self.queue.release_objects(is_released, now);
-            self.parts.context.retrying.retain(|uid| !is_released(uid));
-            self.parts
-                .context
-                .writes
-                .fields
-                .retain(|key| self.queue.known(key).is_some());
-            self.parts
-                .context
-                .cache
-                .retain(|key| self.queue.known(key).is_some());
-            self.execute(actions);
+            self.release_objects(|uid| !held.contains(&claim.shard_of(uid)));
         }
         if held.is_empty() {
             self.watches.stop_objects();
@@ -98,6 +65,43 @@ impl Worker {
             // The worker keeps nothing about another host's objects, so it must list again after gaining a shard.
             self.list();
         }
+    }
+
+    /// Forgets the objects with matching uids, which belong to another host now.
+    pub(super) fn release_objects(&mut self, is_released: impl Fn(&str) -> bool + Copy) {
+        if let Some(ledger) = &self.parts.context.ledger {
+            ledger.release_objects(is_released);
+        }
+        if let Some(finalizer) = &self.parts.context.finalizer {
+            finalizer.forget_objects(is_released);
+        }
+        if let Some(sets) = &self.parts.context.sets {
+            sets.release_owners(is_released);
+        }
+        if let Some(restores) = &self.parts.context.restores {
+            restores.marks.release_objects(is_released);
+        }
+        self.inspections.release(is_released);
+        self.failures.release(is_released);
+        self.commands.release(is_released);
+        self.parts
+            .context
+            .series
+            .machines()
+            .retain(|uid| !is_released(uid));
+        let now = self.now();
+        let actions = self.queue.release_objects(is_released, now);
+        self.parts.context.retrying.retain(|uid| !is_released(uid));
+        self.parts
+            .context
+            .writes
+            .fields
+            .retain(|key| self.queue.known(key).is_some());
+        self.parts
+            .context
+            .cache
+            .retain(|key| self.queue.known(key).is_some());
+        self.execute(actions);
     }
 
     /// Returns whether the object is in a namespace that the Configurator excludes or does not select.

@@ -70,6 +70,11 @@ impl Worker {
         // The host can abort a run while the run waits for a slot.
         self.runs.reclaiming.remove(&ticket);
         let keys: Vec<ObjectRef> = members.iter().map(|member| member.key.clone()).collect();
+        let released: BTreeSet<String> = members
+            .iter()
+            .filter(|member| !self.is_responsible_for(&member.uid))
+            .map(|member| member.uid.clone())
+            .collect();
         // A turn can outlast its object.
         if let (Some(_), [member]) = (&self.parts.context.machine, &members[..])
             && self
@@ -117,6 +122,10 @@ impl Worker {
         let actions = self.queue.end(ticket, outcome, now);
         self.execute_with_permit(actions, permit.as_ref());
         drop(permit);
+        // The run has kept recording since the hand-over began, and no later run on this host would correct that.
+        if !released.is_empty() {
+            self.release_objects(|uid| released.contains(uid));
+        }
         self.requeue_if_events_pending(&keys);
         for key in &keys {
             self.restore_own_fields(key);

@@ -15,6 +15,9 @@ use std::time::Duration;
 
 use anyhow::Result;
 use expect_test::expect;
+use k8s_openapi::api::core::v1::ConfigMap;
+use kube::api::{Api, PostParams};
+use serde_json::json;
 
 use crate::shards::fleet::Fleet;
 
@@ -61,6 +64,44 @@ async fn with_one_shard_the_other_hosts_stand_by() -> Result<()> {
     fleet.change_all().await?;
     fleet.until_done().await?;
     assert_eq!(fleet.journal.loads().len(), 2);
+    fleet.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_attempt_that_fails_during_a_hand_over_does_not_stay_in_the_status() -> Result<()> {
+    let mut fleet = Fleet::open(2).await?;
+    fleet.join("a").await?;
+    fleet
+        .configure(|shared| {
+            // The first request takes 4 s, and the second fails until `source` exists.
+            shared["spec"]["parameters"]["root"]["requests"][1] =
+                json!({"name": "read", "getConfigMap": "source"});
+            shared["spec"]["retry"] = json!({"maxAttempts": 100});
+            shared["spec"]["capabilities"]["kubernetes"] = json!([
+                {"apiGroups": [""], "resources": ["configmaps"], "namespaces": ["default"], "verbs": ["get"]},
+            ]);
+        })
+        .await?;
+    fleet.until_balanced().await?;
+    tokio::time::sleep(Duration::from_secs(5)).await;
+    fleet.create_objects(20).await?;
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    fleet.join("b").await?;
+    fleet.until_balanced().await?;
+    fleet
+        .until_status("objects retry", |status| !status.retrying.is_empty())
+        .await?;
+
+    let source = serde_json::from_value(json!({"metadata": {"name": "source"}}))?;
+    Api::<ConfigMap>::default_namespaced(fleet.client())
+        .create(&PostParams::default(), &source)
+        .await?;
+    fleet.until_done().await?;
+    fleet
+        .until_status("no object retries", |status| status.retrying.is_empty())
+        .await?;
+    let status = fleet.status().await?;
+    assert!(status.contains("Degraded False"), "{status}");
     fleet.stop().await
 }
 
