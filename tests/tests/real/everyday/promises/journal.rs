@@ -44,8 +44,8 @@ pub struct Records {
     pub cleanups: usize,
     /// A number for each Site that grows between two runs, and stays for a retry.
     pub run_numbers: BTreeMap<String, usize>,
-    /// The id of each Site's latest batch.
-    batches: BTreeMap<String, String>,
+    /// The id of each Site's latest batch, and whether a tick started it. An unchanged Site keeps its id on a tick.
+    batches: BTreeMap<String, (String, bool)>,
     pub pod: PodState,
     pub store: StoreState,
     /// The passwords and tokens that the Pod and the store have received.
@@ -134,8 +134,9 @@ impl Witness {
         }
         let mut records = self.journal.lock();
         records.running.remove(site);
-        let previous = records.batches.insert(site.into(), run.id().into());
-        if *run.cause() != RunCause::Retry && previous.as_deref() != Some(run.id()) {
+        let batch = (run.id().to_owned(), *run.cause() == RunCause::Schedule);
+        let previous = records.batches.insert(site.into(), batch.clone());
+        if *run.cause() != RunCause::Retry && previous != Some(batch) {
             *records.run_numbers.entry(site.into()).or_default() += 1;
         }
     }

@@ -15,6 +15,9 @@ use crate::everyday::pass;
 const SECONDS: usize = 70;
 /// The most runs in that time: about ten at once, seven with a doubling delay, and those of ticks and requeues.
 const MAX_RUNS: usize = 28;
+/// A fight has six rounds at once, and six with a doubling delay. Over the status, a round can take three runs: for the rival's event, for
+/// the same change as a dependency, and for the event of the repair.
+const MAX_RUNS_FOR_STATUS: usize = 12 * 3;
 /// The most runs in that time that need no explanation.
 const MAX_UNREPORTED_RUNS: usize = 14;
 
@@ -87,7 +90,11 @@ impl Trouble {
             Self::Loop(_) => &["data.stamp"],
             Self::Fight(_) => &["data.color", RIVAL],
         };
-        check(Promise::LoopsBackOff, runs <= MAX_RUNS);
+        let max_runs = match self {
+            Self::Fight(Place::Status) if dependencies => MAX_RUNS_FOR_STATUS,
+            _ => MAX_RUNS,
+        };
+        check(Promise::LoopsBackOff, runs <= max_runs);
         let is_certain = match self {
             Self::Fight(Place::Member) => true,
             Self::Fight(Place::Copy) | Self::Loop(Place::Copy) => {
