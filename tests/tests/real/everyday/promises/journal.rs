@@ -46,6 +46,8 @@ pub struct Records {
     pub run_numbers: BTreeMap<String, usize>,
     /// The id of each Site's latest batch, and whether a tick started it. An unchanged Site keeps its id on a tick.
     batches: BTreeMap<String, (String, bool)>,
+    /// The host of each Site's latest call.
+    last_hosts: BTreeMap<String, usize>,
     pub pod: PodState,
     pub store: StoreState,
     /// The passwords and tokens that the Pod and the store have received.
@@ -141,6 +143,14 @@ impl Witness {
         }
     }
 
+    /// Counts a new run after a hand-over, which drops a paused run without a hook.
+    fn note_host(&self, site: &str) {
+        let mut records = self.journal.lock();
+        if records.last_hosts.insert(site.into(), self.host) != Some(self.host) {
+            *records.run_numbers.entry(site.into()).or_default() += 1;
+        }
+    }
+
     fn update_attempt(&self, site: &str, update: impl FnOnce(&mut Attempt)) {
         let mut records = self.journal.lock();
         let mut attempts = records.attempts.get_mut(site).into_iter().flatten();
@@ -162,6 +172,7 @@ impl RunObserver for Witness {
             journal.check(Promise::OneRunAtOnce, is_alone, || {
                 format!("{name} runs on the hosts {host} and {other:?}")
             });
+            self.note_host(&name);
             if run.configurator().batch.is_some() {
                 self.note_batch(run, call, &name);
             }
