@@ -26,7 +26,7 @@ struct Release {
 }
 
 /// The releases, oldest first.
-const RELEASES: [Release; 2] = [
+const RELEASES: [Release; 3] = [
     Release {
         version: "0.1.0",
         commit: "68d71fbf",
@@ -57,6 +57,12 @@ const RELEASES: [Release; 2] = [
         version: "0.2.0",
         commit: "3c31281c",
         new_crates: &["console", "files", "yaml"],
+        needs_protoc: false,
+    },
+    Release {
+        version: "0.3.0",
+        commit: "b3062aa4",
+        new_crates: &[],
         needs_protoc: false,
     },
 ];

@@ -1,9 +1,10 @@
-//! The store in the cluster and the store archive, as 0.2.0 wrote them.
+//! The store in the cluster and the store archive, as 0.2.0 and 0.3.0 wrote them.
 
 use std::fs;
-use std::sync::Arc;
+use std::sync::{Arc, mpsc};
 
 use anyhow::{Context as _, Result};
+use axum::Router;
 use configurator_apiserver::{ApiServer, ApiServerOptions, ServeOptions};
 use configurator_host::objects;
 use configurator_host::sinks::configstore::{
@@ -11,26 +12,30 @@ use configurator_host::sinks::configstore::{
 };
 use configurator_host::sinks::secretstore::{KubernetesSecretStore, SecretStore as _};
 use configurator_store::{Store, StoreOptions};
+use configurator_tests::program::WAIT_TIMEOUT;
+use http::HeaderMap;
 use kube::Client;
-use serde_json::Value;
+use kube::api::{Patch, PatchParams};
+use serde_json::{Value, json};
+use tokio::net::TcpListener;
 
-use super::data::{Stored, continue_in_folder, continue_work};
+use super::data::{Stored, continue_in_folder, continue_work, stop};
 use super::fixture::Fixture;
 
 const NAMESPACE: &str = "configurator";
-const STORES: &str = "--config settings/store.toml --data-dir data";
+pub const STORES: &str = "--config settings/store.toml --data-dir data";
 const IMPORT: &str = "import stores.archive --passphrase-file passphrase";
 
-fn unpack() -> Result<Fixture> {
+fn unpack(commit: &'static str) -> Result<Fixture> {
     // The first archive provides the modules.
-    let fixture = Fixture::of("3c31281c", &["embedded"])?;
+    let fixture = Fixture::of(commit, &["embedded"])?;
     fs::remove_dir_all(fixture.path("data"))?;
     fixture.add("cluster")?;
     Ok(fixture)
 }
 
 /// Serves the frozen objects as a cluster, until the test ends.
-async fn serve(fixture: &Fixture) -> Result<Client> {
+pub async fn serve(fixture: &Fixture) -> Result<Client> {
     let store = Store::open(&fixture.path("data/cluster.redb"), StoreOptions::default())?;
     let api = ApiServer::open(store, ApiServerOptions::new(jiff::Timestamp::now)).await?;
     let options = ServeOptions {
@@ -75,7 +80,7 @@ async fn webhook_urls(client: &Client) -> Result<Vec<String>> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_work_in_the_cluster_continues() -> Result<()> {
-    let fixture = unpack()?;
+    let fixture = unpack("3c31281c")?;
     let client = serve(&fixture).await?;
     let urls = webhook_urls(&client).await?;
     let secrets = KubernetesSecretStore::new(client.clone(), NAMESPACE);
@@ -87,7 +92,7 @@ async fn the_work_in_the_cluster_continues() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_record_and_secret_has_the_value_that_the_release_exported() -> Result<()> {
-    let fixture = unpack()?;
+    let fixture = unpack("3c31281c")?;
     let client = serve(&fixture).await?;
     let printed = fixture
         .program("store")
@@ -124,7 +129,7 @@ async fn every_record_and_secret_has_the_value_that_the_release_exported() -> Re
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_work_continues_after_an_import_of_the_archive() -> Result<()> {
-    let fixture = unpack()?;
+    let fixture = unpack("3c31281c")?;
     fs::remove_file(fixture.path("data/config.redb"))?;
     fixture
         .program("store")
@@ -132,4 +137,53 @@ async fn the_work_continues_after_an_import_of_the_archive() -> Result<()> {
         .args("--config settings/local.toml")
         .succeeds()?;
     continue_in_folder(&fixture).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_work_in_the_cluster_of_b3062aa4_continues() -> Result<()> {
+    let fixture = unpack("b3062aa4")?;
+    let client = serve(&fixture).await?;
+    let secrets = KubernetesSecretStore::new(client.clone(), NAMESPACE);
+    let stored = async || Stored::read(&records(&fixture, &client)?, &secrets).await;
+    continue_work(&fixture, || fixture.program("run").args(STORES), stored).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_request_without_a_response_is_sent_again_with_its_key_and_body() -> Result<()> {
+    let listener = TcpListener::bind("127.0.0.1:0").await?;
+    let address = listener.local_addr()?.to_string();
+    let (sender, requests) = mpsc::channel();
+    let router = Router::new().fallback(async move |headers: HeaderMap, body: String| {
+        let key = headers["idempotency-key"].to_str().unwrap().to_owned();
+        sender.send((key, body)).unwrap();
+    });
+    tokio::spawn(async move { axum::serve(listener, router).await });
+
+    let fixture = unpack("b3062aa4")?;
+    let client = serve(&fixture).await?;
+    let api = objects::api(
+        &client,
+        "configurator.dev/v1alpha1",
+        "ClusterConfigurator",
+        "",
+    )
+    .await?;
+    let mut endpoints = api.get("reports").await?.data["spec"]["endpoints"].take();
+    endpoints[0]["url"] = json!(format!("http://{address}/reports"));
+    let patch = Patch::Merge(json!({"spec": {"endpoints": endpoints}}));
+    api.patch("reports", &PatchParams::default(), &patch)
+        .await?;
+    let host = fixture.program("run").args(STORES);
+    let host = host
+        .env("CONFIGURATOR_HTTP_INTERNAL_HOSTS", &address)
+        .start()?;
+    let (key, body) = requests.recv_timeout(WAIT_TIMEOUT)?;
+    let first = fixture.read("request.txt")?;
+    assert!(
+        first.contains(&format!("idempotency-key: {key}\r\n")),
+        "{key}"
+    );
+    assert!(first.ends_with(&format!("\r\n\r\n{body}")), "{body}");
+    host.until_printed("✓ reports default/yearly")?;
+    stop(host)
 }

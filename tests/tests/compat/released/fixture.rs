@@ -37,6 +37,11 @@ macro_rules! for_each_release {
             fn of_3c31281c() -> anyhow::Result<()> {
                 check("3c31281c")
             }
+
+            #[test]
+            fn of_b3062aa4() -> anyhow::Result<()> {
+                check("b3062aa4")
+            }
         }
     };
 }
@@ -125,7 +130,7 @@ pub fn checksums(root: &Path) -> Result<BTreeMap<PathBuf, String>> {
 
 #[test]
 fn the_frozen_files_are_unchanged() -> Result<()> {
-    ["18dd30a", "68d71fbf", "3c31281c"]
+    ["18dd30a", "68d71fbf", "3c31281c", "b3062aa4"]
         .into_iter()
         .try_for_each(check_unchanged)
 }

@@ -1,4 +1,4 @@
-//! Opens and runs what a user of release 0.1.0 or 0.2.0 has.
+//! Opens and runs what a user of release 0.1.0, 0.2.0 or 0.3.0 has.
 
 mod cluster_store;
 pub mod data;
@@ -6,6 +6,7 @@ pub mod embedding;
 mod files;
 pub mod fixture;
 pub mod interface;
+mod interpreted;
 mod operators;
 mod projects;
 mod sdks;

@@ -240,7 +240,7 @@ fn the_python_project_builds_with_the_new_sdk() -> Result<()> {
     super::projects::check("68d71fbf", "python", "python3 -m venv .venv")
 }
 
-mod every_project_of_3c31281c_builds_with_the_new_sdk {
+mod every_later_project_builds_with_the_new_sdk {
     use anyhow::Result;
 
     use crate::released::projects;
@@ -252,6 +252,10 @@ mod every_project_of_3c31281c_builds_with_the_new_sdk {
             .chain(operator)
         {
             projects::check("3c31281c", &format!("{language}-{template}"), script)?;
+        }
+        let first = if language == "c" { "chain" } else { "set" };
+        for template in [first].into_iter().chain(operator) {
+            projects::check("b3062aa4", &format!("{language}-{template}"), script)?;
         }
         Ok(())
     }

@@ -15,4 +15,5 @@ mod operators;
 mod postgres;
 mod production;
 mod rbac;
+mod released_roles;
 mod releases;
