@@ -222,9 +222,7 @@ fn permission(verb: &str, resource: ApiResource, namespace: &str) -> ResourceAtt
 
 async fn is_allowed(reader: &Reader, permission: ResourceAttributes) -> bool {
     let app = &reader.app;
-    !app.options.is_snapshot
-        && app.cluster.outage().is_none()
-        && app.cluster.allows(permission).await
+    !app.options.is_snapshot && reader.outage.is_none() && app.cluster.allows(permission).await
 }
 
 /// Executes the action of a form, and returns the name of its outcome.

@@ -40,6 +40,8 @@ pub(crate) struct Reader {
     /// The Configurators and ClusterConfigurators that the user can see.
     pub configurators: BTreeMap<ObjectRef, Arc<Configurator>>,
     pub survey: Survey,
+    /// The reason why the cluster is unreachable. It is read once, so that the banner and the buttons agree.
+    pub outage: Option<String>,
     evidence: Evidence,
     /// True if a listing has failed or is still in progress.
     is_behind: AtomicBool,
@@ -54,6 +56,7 @@ impl Reader {
             namespace: shown_namespace(&app).await,
             evidence: app.cluster.evidence(&app.options).await,
             survey: Survey::default(),
+            outage: app.cluster.outage(),
             is_behind: AtomicBool::new(false),
             app,
             route,

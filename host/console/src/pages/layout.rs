@@ -192,11 +192,9 @@ fn banners(reader: &Reader) -> Markup {
         None => !reader.configurators.is_empty(),
     };
     let mut doubts = reader.page_doubts();
-    doubts.retain(|doubt| {
-        !(has_causes && doubt.is_proven()) && reader.app.cluster.outage().is_none()
-    });
+    doubts.retain(|doubt| !(has_causes && doubt.is_proven()) && reader.outage.is_none());
     html! {
-        @if let Some(reason) = reader.app.cluster.outage() {
+        @if let Some(reason) = &reader.outage {
             div.banner.bad role="alert" data-key="outage" {
                 (Tone::Bad.icon())
                 p { strong { "The cluster is unreachable. " } "This page shows the last known state, and the console retries: " (reason) }
