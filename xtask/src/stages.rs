@@ -1,6 +1,6 @@
 //! Measures the stages of a task.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use nix::sys::resource::{UsageWho, getrusage};
@@ -9,17 +9,18 @@ use nix::sys::time::TimeValLike as _;
 /// The wall time and CPU time of each stage. Dropping this prints them.
 #[derive(Default)]
 pub struct Stages {
-    finished: Vec<(&'static str, u64, i64)>,
+    finished: Vec<(&'static str, u64, u64)>,
 }
 
 impl Stages {
     /// Runs a stage. Its CPU time is that of the processes that end during it.
     pub fn run<T>(&mut self, name: &'static str, stage: impl FnOnce() -> Result<T>) -> Result<T> {
         eprintln!("xtask: {name}");
-        let (started_at, cpu) = (Instant::now(), cpu_seconds()?);
+        let (started_at, cpu) = (Instant::now(), cpu_time()?);
         let result = stage();
         let wall = started_at.elapsed().as_secs();
-        self.finished.push((name, wall, cpu_seconds()? - cpu));
+        self.finished
+            .push((name, wall, (cpu_time()? - cpu).as_secs()));
         result
     }
 }
@@ -39,7 +40,9 @@ impl Drop for Stages {
     }
 }
 
-fn cpu_seconds() -> Result<i64> {
+/// Returns the CPU time of the child processes that have ended.
+pub fn cpu_time() -> Result<Duration> {
     let usage = getrusage(UsageWho::RUSAGE_CHILDREN)?;
-    Ok((usage.user_time() + usage.system_time()).num_seconds())
+    let time = usage.user_time() + usage.system_time();
+    Ok(Duration::from_micros(time.num_microseconds().try_into()?))
 }

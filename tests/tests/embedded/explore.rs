@@ -87,12 +87,13 @@ fn check(spec: &str, expected: Expect) {
 #[test]
 fn a_robust_handler_has_no_findings() -> Result<()> {
     let simulator = simulator()?;
-    for name in ["a-pod-appears", "runs-restart-after-a-conflict"] {
+    let names = ["a-pod-appears", "runs-restart-after-a-conflict"];
+    for name in configurator_tiers::sample(names, 1) {
         let file = format!("configurators/pod-config/scenarios/{name}.yaml");
         let mut scenario = Scenario::read(&guests::workspace().join(file))?;
         scenario.modules.push(guests::folder()?);
         let exploration = Exploration {
-            max_calls: 600,
+            max_calls: configurator_tiers::cases(200, 600),
             ..Exploration::default()
         };
         let explored = simulator.explore(&scenario, &exploration)?;

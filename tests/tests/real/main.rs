@@ -8,6 +8,10 @@
     reason = "tests"
 )]
 
+/// The allocator of the program, which is faster than that of the system.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 #[path = "../../../host/guest/tests/fixture/mod.rs"]
 mod fixture;
 

@@ -1,6 +1,7 @@
 //! `cargo xtask test` and `cargo xtask ci`. `tests/tiers/README.md` explains the tiers.
 
 mod catalog;
+mod costs;
 mod need;
 mod runner;
 mod setup;
@@ -10,6 +11,7 @@ use std::ops::RangeInclusive;
 use anyhow::{Result, ensure};
 
 use self::catalog::{Catalog, Selection};
+pub use self::costs::Measure;
 use self::need::{Need, Tier};
 use crate::controlplane::versions;
 use crate::prerequisites::{
@@ -150,7 +152,7 @@ fn run_tests(
     let tools = selection.needs.iter().flat_map(|need| need.tools());
     require(&Vec::from_iter(tools.copied()))?;
     let servers = setup::prepare(&selection.needs, servers, &mut variables, stages)?;
-    if area.is_none() && tiers.contains(&Tier::Quick) {
+    if area.is_none() && tiers.contains(&Tier::Ci) {
         stages.run("documentation tests", || {
             cargo::run(&["test", "--quiet", "--workspace", "--doc"])
         })?;

@@ -41,6 +41,7 @@ pub enum Need {
     Archive,
     Browser,
     Prometheus,
+    Cpu,
     Slow,
     Examples,
     Upstream,
@@ -61,7 +62,8 @@ impl Need {
             | Self::ChartModule
             | Self::Archive
             | Self::Browser
-            | Self::Prometheus => Tier::Ci,
+            | Self::Prometheus
+            | Self::Cpu => Tier::Ci,
             Self::Slow
             | Self::Examples
             | Self::Upstream
@@ -87,6 +89,7 @@ impl Need {
             Self::Archive => "the archive of a release, which needs Go, Node.js and Python",
             Self::Browser => "Chromium and Node.js",
             Self::Prometheus => "Prometheus",
+            Self::Cpu => "several seconds of CPU time",
             Self::Slow => "much time",
             Self::Examples => "the example operators in Go and Python",
             Self::Upstream => "servers built from source",
@@ -98,7 +101,7 @@ impl Need {
     /// Returns the programs that the user must provide.
     pub fn tools(self) -> &'static [Tool] {
         match self {
-            Self::Data | Self::Linux | Self::Mount | Self::Slow | Self::Charts => &[],
+            Self::Data | Self::Linux | Self::Mount | Self::Cpu | Self::Slow | Self::Charts => &[],
             Self::Tools => &[CURL, GIT],
             Self::Servers | Self::Upstream | Self::ChartModule => &[GO],
             Self::Languages | Self::Examples | Self::Archive => &[GO, NODE, PYTHON],

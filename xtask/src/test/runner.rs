@@ -7,6 +7,7 @@ use std::thread;
 use anyhow::{Result, ensure};
 use serde::Deserialize;
 
+use super::costs::Costs;
 use crate::conda::Package;
 use crate::{cargo, languages};
 
@@ -58,22 +59,25 @@ pub fn build() -> Result<Vec<String>> {
 }
 
 /// Runs these tests, even after a failure. Uses nextest if it is installed or can be downloaded, and otherwise `cargo test`.
+/// Only nextest gives each test a process, and so a CPU time of its own.
 pub fn run(tests: &[String], variables: &[(String, String)]) -> Result<()> {
-    let mut command = match nextest() {
+    let (mut command, costs) = match nextest() {
         Some(program) => {
             let threads = thread::available_parallelism()?.get() + EXTRA_TESTS;
             let mut command = cargo::tool_in_workspace(program)?;
             command.args(["nextest", "run", "--test-threads", &threads.to_string()]);
-            command
+            let costs = Costs::record(&mut command)?;
+            (command, Some(costs))
         }
         None => {
             let mut command = cargo::in_workspace()?;
             command.args(["test", "--quiet", "--tests"]);
-            command
+            (command, None)
         }
     };
     command.args(["--workspace", "--no-fail-fast", "--", "--exact"]);
-    languages::run(command.args(tests).envs(variables.iter().cloned()))
+    let result = languages::run(command.args(tests).envs(variables.iter().cloned()));
+    result.and(costs.map_or(Ok(()), |costs| costs.print()))
 }
 
 fn nextest() -> Option<PathBuf> {

@@ -27,6 +27,7 @@ const EVICTION_TIMEOUT: Duration = Duration::from_secs(120);
 const CONCURRENCY: usize = 16;
 /// The number of runs of each case when the test records precedences.
 const ROUNDS: usize = 20;
+const STATES: &str = "tests/workloads/states.json";
 const PRECEDENCES: &str = "tests/workloads/precedences.json";
 
 /// The summaries after each step, by case.
@@ -95,23 +96,27 @@ async fn simulate(steps: &[Step], precedences: &[Precedences]) -> Result<Vec<Vec
 fn the_simulation_reaches_the_expected_states() -> Result<()> {
     let recorded: BTreeMap<String, Vec<Precedences>> =
         serde_json::from_str(&read(&workspace().join(PRECEDENCES))?)?;
-    let (mut states, mut failures) = (States::new(), String::new());
-    for (name, steps) in cases()? {
+    let cases = cases()?;
+    // A case outside the sample keeps its expected states.
+    let mut states: States = serde_json::from_str(&read(&workspace().join(STATES))?)?;
+    states.retain(|name, _| cases.contains_key(name));
+    let mut failures = String::new();
+    for (name, steps) in configurator_tiers::sample(&cases, 5) {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .start_paused(true)
             .build()?;
         // A new case has no precedences until the real cluster has reached its states.
         let unrecorded = vec![Precedences::new(); steps.len()];
-        match runtime.block_on(simulate(&steps, recorded.get(&name).unwrap_or(&unrecorded))) {
-            Ok(reached) => drop(states.insert(name, reached)),
+        match runtime.block_on(simulate(steps, recorded.get(name).unwrap_or(&unrecorded))) {
+            Ok(reached) => drop(states.insert(name.clone(), reached)),
             Err(error) => failures += &format!("{name}: {error:#}\n"),
         }
     }
     ensure!(failures.is_empty(), failures);
     expect_file!["../../../workloads/states.json"].assert_eq(&format!("{:#}\n", json!(states)));
     ensure!(
-        recorded.keys().eq(states.keys()),
+        recorded.keys().eq(cases.keys()) && states.keys().eq(cases.keys()),
         "record the precedences of the new cases"
     );
     Ok(())
@@ -166,8 +171,7 @@ async fn run_case(
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_real_controllers_reach_the_expected_states() -> Result<()> {
-    let states: States =
-        serde_json::from_str(&read(&workspace().join("tests/workloads/states.json"))?)?;
+    let states: States = serde_json::from_str(&read(&workspace().join(STATES))?)?;
     let is_recording = std::env::var_os("RECORD_PRECEDENCES").is_some();
     let (_plane, world) = workloads::real().await?;
     let (cases, mirror) = (cases()?, mirror::start(&world.client).await?);

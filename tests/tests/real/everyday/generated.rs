@@ -412,7 +412,7 @@ async fn play(cluster: Option<&Cluster>, seed: u64, quiet: u64) -> Result<()> {
 
 #[tokio::test(start_paused = true)]
 async fn everyday_operations_converge() -> Result<()> {
-    for seed in configurator_tiers::seeds(8, 200) {
+    for seed in configurator_tiers::seeds(3, 200) {
         play(None, seed, 400)
             .await
             .with_context(|| format!("seed {seed}"))?;

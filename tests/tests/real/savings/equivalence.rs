@@ -199,7 +199,7 @@ async fn differences(workload: Workload, cache: Value, steps: &[Step]) -> Result
 #[tokio::test(start_paused = true)]
 async fn cached_and_uncached_runs_end_equal_under_disturbed_watches() -> Result<()> {
     let mut failures = Vec::new();
-    for seed in configurator_tiers::seeds(3, 100) {
+    for seed in configurator_tiers::seeds(1, 100) {
         for workload in Workload::ALL {
             let steps = history(mix(seed) ^ workload as u64, workload);
             let case = format!("seed {seed}, {workload:?}, {steps:?}");
