@@ -23,6 +23,7 @@ defaults:
 env:
   RUSTUP_TOOLCHAIN: 1.95.0
   CARGO_INCREMENTAL: "0"
+  CARGO_TARGET_DIR: ${{ github.workspace }}/target
 
 jobs:
   x86-64:
@@ -44,6 +45,15 @@ jobs:
         with:
           init-shell: none
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt --target wasm32-unknown-unknown
+      - name: Keep the built dependencies, the tools and the modules
+        # The key covers the toolchain and Cargo.lock. The full tier builds from nothing, so that it notices what a cache would hide.
+        if: env.IS_FULL == 'false'
+        uses: Swatinem/rust-cache@v2
+        with:
+          cache-directories: |
+            ~/.cache/configurator
+            ~/.cache/go-build
+          save-if: ${{ github.ref == 'refs/heads/main' }}
       - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends prometheus
       - if: env.IS_FULL == 'false'
         run: .ci/run
@@ -67,7 +77,10 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target wasm32-unknown-unknown
-      - run: echo "CARGO_TARGET_DIR=$RUNNER_TEMP/target" >>"$GITHUB_ENV"
+      - name: Keep the built dependencies
+        uses: Swatinem/rust-cache@v2
+        with:
+          save-if: ${{ github.ref == 'refs/heads/main' }}
       - run: cargo xtask demo
       - if: runner.os == 'Linux'
         run: cargo xtask test

@@ -8,9 +8,9 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result};
 use clap::Subcommand;
-use configurator_build::Language;
 
 use crate::go::{Optimize, Program};
+use crate::shared::language::Language;
 use crate::{cache, cargo, chainsaw, controlplane, guests, kopf, kubectl, languages};
 
 const GRAPH_PARTS: [&str; 5] = ["plan", "embedded", "real", "operator", "memory"];

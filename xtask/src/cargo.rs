@@ -76,15 +76,18 @@ pub fn workspace() -> PathBuf {
         .unwrap_or_default()
 }
 
-/// Builds the program `configurator` and the demo. Uses the features of the whole workspace, so that the tests reuse the build.
+/// Builds the program `configurator` and the demo.
 pub fn build_program() -> Result<()> {
-    compile(in_workspace()?.args([
-        "build",
-        "--workspace",
-        "--locked",
-        "--bin=configurator",
-        "--example=demo",
-    ]))
+    build(&["--bin=configurator", "--example=demo"])
+}
+
+/// Builds targets with the features of the whole workspace. If one of them is an example, the tests reuse the build.
+pub fn build(targets: &[&str]) -> Result<()> {
+    compile(
+        in_workspace()?
+            .args(["build", "--workspace", "--locked"])
+            .args(targets),
+    )
 }
 
 /// Runs a build, and shows its output without the line that cargo prints for each crate. A terminal shows the latest of these lines.

@@ -5,7 +5,7 @@ use std::process::Command;
 use anyhow::{Context as _, Result, ensure};
 
 use crate::prerequisites::{CC, GO, require};
-use crate::{cache, cargo, controlplane, guests};
+use crate::{cache, cargo, controlplane, guests, toolchain};
 
 /// The module of the demo: a straight-line handler that returns a desired set.
 const MODULES: [&str; 1] = ["website"];
@@ -39,6 +39,17 @@ impl Demo {
     /// Runs the demo, and prints what to try next.
     pub fn run(self) -> Result<()> {
         require(if self.real { &[CC, GO] } else { &[CC] })?;
+        // A missing toolchain must not come to light after the long build.
+        toolchain::find_or_install()?;
+        eprintln!(
+            "demo: building the host; the first build is long (see \"Build times\" in CONTRIBUTING.md)"
+        );
+        // In one build, the encoder of the modules adds no wait.
+        cargo::build(&[
+            "--bin=configurator",
+            "--example=demo",
+            "--example=componentize",
+        ])?;
         eprintln!("demo: building the modules");
         let tour: &[&str] = if self.all { &TOUR } else { &[] };
         let modules = guests::build(&[&MODULES, tour].concat())?;
@@ -46,10 +57,6 @@ impl Demo {
             .first()
             .and_then(|module| module.parent())
             .context("the build produced no modules")?;
-        eprintln!(
-            "demo: building the host; the first build is long (see \"Build times\" in CONTRIBUTING.md)"
-        );
-        cargo::build_program()?;
         let workspace = cargo::workspace();
         // The embedded stores stay until the next demo, for the console.
         let data = match self.real {

@@ -7,15 +7,15 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 use anyhow::{Context, Result, bail};
-use configurator_build::Language;
-use configurator_build::component::{self, Imports};
-use configurator_build::rust_toolchain::Toolchain;
 
 use crate::languages::Tools;
 use crate::metadata::{Metadata, Package};
+use crate::shared::language::Language;
+use crate::shared::rust_toolchain::{TARGET, Toolchain};
 use crate::stamp::Stamp;
 use crate::{cache, cargo, chart_module, interpreters, languages, toolchain};
 
@@ -113,7 +113,7 @@ fn build_with(profile: &str, names: &[&str]) -> Result<Vec<PathBuf>> {
     cargo::compile(&mut command)?;
     report_step(&format!("built {}", packages.join(", ")), start);
 
-    let target = target.join(configurator_build::rust_toolchain::TARGET);
+    let target = target.join(TARGET);
     let cores = target.join(profile);
     let mut paths = guests
         .iter()
@@ -147,9 +147,7 @@ fn build_released(root: &Path, toolchain: &Toolchain, folder: &Path) -> Result<V
             package: format!("compat-{version}"),
             stem: format!("compat_{version}"),
         };
-        let cores = target
-            .join(configurator_build::rust_toolchain::TARGET)
-            .join(QUICK);
+        let cores = target.join(TARGET).join(QUICK);
         paths.push(componentize(&guest, &cores, folder)?);
     }
     Ok(paths)
@@ -303,13 +301,20 @@ fn componentize(guest: &Guest, cores: &Path, folder: &Path) -> Result<PathBuf> {
         &inputs,
     )?;
     stamp.build(&path, || {
-        match component::encode(&fs::read(&core).with_context(unreadable)?, Imports::Nothing) {
-            Ok(bytes) => component::write(&path, &bytes)?,
-            Err(error) => bail!("cannot convert {} to a component: {error}", guest.package),
-        };
-        Ok(())
+        let mut encode = Command::new(encoder()?);
+        languages::run(encode.args([&core, &path]))
+            .with_context(|| format!("cannot convert {} to a component", guest.package))
     })?;
     Ok(path)
+}
+
+/// Returns the program that encodes components, and builds it at the first call.
+fn encoder() -> Result<PathBuf> {
+    static IS_BUILT: AtomicBool = AtomicBool::new(false);
+    if !IS_BUILT.swap(true, Ordering::Relaxed) {
+        cargo::build(&["--example=componentize"])?;
+    }
+    Ok(cache::target()?.join("debug/examples/componentize"))
 }
 
 /// Returns the sorted folders of guests in languages other than Rust.

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_build::Language;
 
 use crate::prerequisites::{GO, NODE, PYTHON, require};
+use crate::shared::language::Language;
 use crate::{cache, cargo, chart_module, go, guests};
 
 /// The folder with the manifests of the tools to install, relative to the workspace.

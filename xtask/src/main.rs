@@ -32,6 +32,7 @@ mod lint;
 mod metadata;
 mod packages;
 mod prerequisites;
+mod shared;
 mod stages;
 mod stamp;
 mod toolchain;
@@ -73,6 +74,8 @@ enum Task {
     Controlplane(controlplane::Controlplane),
     /// Build handler modules to components, and print where they are.
     Guests(guests::Guests),
+    #[command(hide = true)]
+    Measure(test::Measure),
 }
 
 fn main() -> ExitCode {
@@ -91,6 +94,7 @@ fn main() -> ExitCode {
         Task::Bench(bench) => bench.run(),
         Task::Controlplane(controlplane) => controlplane.run(),
         Task::Guests(guests) => guests.run(),
+        Task::Measure(measure) => measure.run(),
     };
     match result {
         Ok(()) => ExitCode::SUCCESS,

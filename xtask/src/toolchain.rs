@@ -3,8 +3,8 @@
 use std::process::Command;
 
 use anyhow::{Result, ensure};
-use configurator_build::rust_toolchain::{TARGET, Toolchain, missing_debian_files};
 
+use crate::shared::rust_toolchain::{TARGET, Toolchain, missing_debian_files};
 use crate::{cargo, debian};
 
 /// Finds a toolchain, and installs what is missing where that is possible.

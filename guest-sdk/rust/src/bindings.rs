@@ -1,4 +1,4 @@
-//! The bindings that `wit-bindgen` generates from the contract.
+//! The bindings that `wit-bindgen` generates from the contract. `cargo xtask generate` rewrites them.
 //!
 //! The crate re-exports the types at its root under shorter names, and adds builders and accessors to them.
 #![allow(
@@ -12,11 +12,4 @@
     reason = "generated"
 )]
 
-wit_bindgen::generate!({
-    world: "configurator",
-    path: "wit",
-    pub_export_macro: true,
-    default_bindings_module: "configurator_sdk::bindings",
-    generate_all,
-    additional_derives: [PartialEq, Eq],
-});
+include!("bindings/generated.rs");

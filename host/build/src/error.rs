@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::language::Language;
+use super::language::Language;
 
 /// An error from building a module.
 #[derive(Debug, thiserror::Error)]

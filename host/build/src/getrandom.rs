@@ -10,9 +10,6 @@ use wasm_encoder::{
 use wit_component::{ComponentEncoder, StringEncoding};
 use wit_parser::Resolve;
 
-/// The compiler flags that select the backend, and leave it undefined.
-pub(crate) const RUSTFLAGS: &str =
-    r#"--cfg=getrandom_backend="custom" -Clink-arg=--allow-undefined"#;
 /// The interface that the backend imports.
 pub(crate) const INTERFACE: &str = "wasi:random/random@0.2.0";
 /// The definition of [`INTERFACE`].

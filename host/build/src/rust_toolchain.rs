@@ -1,19 +1,22 @@
 //! The Rust toolchain that builds modules.
+//!
+//! `xtask` compiles this file too, with the three that it imports. They must not import any other.
 
 use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::error::BuildError;
-use crate::getrandom;
-use crate::language::Language;
-use crate::output::stdout_of;
+use super::error::BuildError;
+use super::language::Language;
+use super::output::stdout_of;
 
 /// The target of all modules.
 pub const TARGET: &str = "wasm32-unknown-unknown";
 /// The size of the module's stack, in bytes. Rust's default of 1 MiB would waste memory in every fresh instance.
 const STACK: usize = 256 * 1024;
+/// The compiler flags that select the custom backend of `getrandom`, and leave it undefined until the build links it.
+const GETRANDOM_FLAGS: &str = r#"--cfg=getrandom_backend="custom" -Clink-arg=--allow-undefined"#;
 
 const DEBIAN_CARGO: &str = "/usr/bin/cargo";
 const DEBIAN_RUSTC: &str = "/usr/bin/rustc";
@@ -96,7 +99,7 @@ impl Toolchain {
             .current_dir(folder)
             .env(
                 "CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS",
-                format!("-Clink-arg=-zstack-size={STACK} {}", getrandom::RUSTFLAGS),
+                format!("-Clink-arg=-zstack-size={STACK} {GETRANDOM_FLAGS}"),
             )
             // The flags of a native build do not apply here, and would replace the flags above.
             .env_remove("RUSTFLAGS")

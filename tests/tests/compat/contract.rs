@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use configurator_tests::guests;
+use wit_bindgen_core::{Files, WorldGenerator as _};
 use wit_parser::{Resolve, Type, TypeDefKind, WorldItem};
 
 /// Spells out a type, down to its primitive parts.
@@ -123,5 +124,28 @@ fn the_comparison_allows_additions_and_finds_changes() -> Result<()> {
         let broken = broken(&parse(RELEASED)?, &parse(&RELEASED.replace(old, new))?);
         assert_eq!(broken.join(", "), expected, "{new}");
     }
+    Ok(())
+}
+
+#[test]
+fn the_bindings_of_the_rust_sdk_match_the_contract() -> Result<()> {
+    let mut resolve = Resolve::default();
+    let (package, _) = resolve.push_dir(guests::workspace().join("wit"))?;
+    let world = resolve.select_world(&[package], Some("configurator"))?;
+    let options = wit_bindgen_rust::Opts {
+        generate_all: true,
+        pub_export_macro: true,
+        default_bindings_module: Some("configurator_sdk::bindings".into()),
+        additional_derive_attributes: vec!["PartialEq".into(), "Eq".into()],
+        ..wit_bindgen_rust::Opts::default()
+    };
+    let mut files = Files::default();
+    options.build().generate(&mut resolve, world, &mut files)?;
+    let (_, bindings) = files.iter().next().unwrap();
+    let file = guests::workspace().join("guest-sdk/rust/src/bindings/generated.rs");
+    // Indentation would double the size of a file that each new project gets.
+    let lines = str::from_utf8(bindings)?.lines();
+    let bindings = String::from_iter(lines.flat_map(|line| [line.trim_start(), "\n"]));
+    expect_test::expect_file![file].assert_eq(&bindings);
     Ok(())
 }

@@ -5,12 +5,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
-use configurator_build::rust_toolchain::TARGET;
 use serde::Deserialize;
 use xshell::cmd;
 
 use super::{IS_LINUX, Staging, sbom};
 use crate::cargo;
+use crate::shared::rust_toolchain::TARGET;
 
 /// How the names of license files begin, in lowercase.
 const PREFIXES: [&str; 6] = [

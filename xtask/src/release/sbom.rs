@@ -5,12 +5,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context as _, Result};
-use configurator_build::rust_toolchain::TARGET;
 use serde_json::{Value, json};
 use xshell::cmd;
 
 use super::{Staging, modules};
 use crate::cargo;
+use crate::shared::rust_toolchain::TARGET;
 
 /// Writes the SBOM. It omits the dependencies of tests, build scripts and macros.
 pub fn build(staging: &Staging) -> Result<()> {
