@@ -141,6 +141,7 @@ impl Host {
         shutdown.await;
         tasks.drain();
         let is_finished = tokio::select! {
+            biased;
             () = tasks.wait() => true,
             () = clock.sleep(grace) => false,
         };
@@ -169,7 +170,13 @@ impl Host {
         let liveness = tasks.liveness();
         tasks.spawn(
             TaskKind::Publisher,
-            events::drain(context.client.clone(), events, event_delay, |item| item),
+            events::drain(
+                context.client.clone(),
+                context.clock.clone(),
+                events,
+                event_delay,
+                |item| item,
+            ),
         );
         tasks.spawn(
             TaskKind::Worker,

@@ -1,11 +1,13 @@
 //! An embedded API, embedded stores and a host, in memory or in a folder.
 
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use configurator_apiserver::{ApiServer, ApiServerOptions};
+use configurator_core::backoff::mix;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::cluster::Cluster;
@@ -408,6 +410,16 @@ fn api_options() -> ApiServerOptions {
     ApiServerOptions::new(jiff::Timestamp::now)
 }
 
+/// Makes an API derive its uids and generated names from `seed`. They decide shards and run ids, so a test that replays must repeat them.
+#[must_use]
+pub fn seeded(options: ApiServerOptions, seed: &str) -> ApiServerOptions {
+    let state = (seed.bytes()).fold(0, |state, byte| mix(state ^ u64::from(byte)));
+    let state = AtomicU64::new(state);
+    options.with_random(move |bytes| {
+        bytes.fill_with(|| mix(state.fetch_add(1, Ordering::Relaxed)).to_le_bytes()[0])
+    })
+}
+
 async fn open_api(file: &Path) -> Result<ApiServer> {
     Ok(ApiServer::open(open_when_released(file).await?, api_options()).await?)
 }
@@ -419,7 +431,9 @@ async fn template() -> Result<&'static ApiServer> {
         return Ok(template);
     }
     // Concurrent tests each prepare an API. If a test awaited another thread instead, its paused clock would jump to its next timeout.
-    let server = ApiServer::open(Store::memory(), api_options()).await?;
+    let created_at = "2025-01-01T00:00:00Z".parse()?;
+    let options = seeded(ApiServerOptions::new(move || created_at), "template");
+    let server = ApiServer::open(Store::memory(), options).await?;
     define_resources(&Client::new(server.clone(), "default")).await?;
     Ok(TEMPLATE.get_or_init(|| server))
 }

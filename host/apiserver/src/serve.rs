@@ -203,6 +203,7 @@ impl<A: Servable> TlsServer<A> {
                 (listener.accept().await, permit)
             };
             let (accepted, permit) = tokio::select! {
+                biased;
                 () = &mut shutdown => break,
                 accepted = accept => accepted,
             };

@@ -232,14 +232,15 @@ impl Watcher {
         };
         let mut stopping = self.server.stopping.subscribe();
         tokio::select! {
-            changed = self.head.changed() => self.ended |= changed.is_err(),
+            biased;
+            _ = stopping.wait_for(|stopping| *stopping) => self.ended = true,
+            () = tokio::time::sleep_until(self.deadline) => self.ended = true,
             _ = tick => {
                 if let Err(status) = self.push_bookmark(false) {
                     self.fail(&status);
                 }
             }
-            () = tokio::time::sleep_until(self.deadline) => self.ended = true,
-            _ = stopping.wait_for(|stopping| *stopping) => self.ended = true,
+            changed = self.head.changed() => self.ended |= changed.is_err(),
         }
     }
 

@@ -52,6 +52,8 @@ pub use self::connections::Unbuffered;
 pub use self::error::AccessError;
 use self::renewal::Sessions;
 pub use self::retries::with_retries;
+#[doc(hidden)]
+pub use self::retries::with_seeded_retries;
 pub use self::source::ConfigSource;
 pub use self::streamed_lists::{streaming_watcher, with_consistent_lists};
 pub use self::watch_backoff::WatchBackoff;

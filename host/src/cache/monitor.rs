@@ -9,7 +9,7 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 
 use super::fingerprint::Fingerprint;
-use super::query::{Part, Query};
+use super::query::{Part, Query, in_order};
 use super::watches::IDLE_TIMEOUT;
 use super::{Cache, State, is_refusal};
 use crate::clock::sleep_until;
@@ -104,7 +104,7 @@ impl Cache {
                     self.on_change(&scope, &Change::State(&SyncState::Synced));
                 }
                 let marked = self.state().dependencies.take_marked();
-                for (number, query) in marked.into_iter().enumerate() {
+                for (number, query) in in_order(&marked).into_iter().enumerate() {
                     if !self.compare_with_store(&query) {
                         polls.push(query);
                     }
@@ -224,17 +224,15 @@ impl Cache {
             for query in std::mem::take(&mut polls.failed) {
                 polls.push(query);
             }
-            for query in dependencies.polled() {
-                polls.push(query.clone());
+            for query in in_order(dependencies.polled()) {
+                polls.push(query);
             }
             if watches.has_gaps() {
-                for query in dependencies
-                    .queries()
-                    .filter(|query| !query.part.is_discovered())
-                {
-                    watches.cover(query, now, self, false);
-                    if !watches.reports(query) {
-                        polls.push(query.clone());
+                let queries = dependencies.queries();
+                for query in in_order(queries.filter(|query| !query.part.is_discovered())) {
+                    watches.cover(&query, now, self, false);
+                    if !watches.reports(&query) {
+                        polls.push(query);
                     }
                 }
             }

@@ -66,6 +66,13 @@ impl Part {
     }
 }
 
+/// Returns the queries of a hash table in an order that is the same in every process.
+pub(super) fn in_order<'a>(queries: impl IntoIterator<Item = &'a Arc<Query>>) -> Vec<Arc<Query>> {
+    let mut queries = Vec::from_iter(queries.into_iter().cloned());
+    queries.sort_by_cached_key(|query| crate::objects::hash(query));
+    queries
+}
+
 impl Query {
     pub(super) fn of(request: &KubernetesRequest, resource: Arc<ApiResource>) -> Self {
         let (labels, fields) = match request.verb {

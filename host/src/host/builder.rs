@@ -130,6 +130,7 @@ pub struct HostBuilder {
     partition_grace: Option<Duration>,
     seed: Option<u64>,
     sharding: Option<Sharding>,
+    incarnation: Option<u32>,
     scope: HostScope,
     state_key: Option<StateKey>,
     has_predictable_random: bool,
@@ -408,6 +409,15 @@ impl HostBuilder {
         self
     }
 
+    /// Sets the number that follows the host's name in its Leases, and so decides its shards. Default: a random one, whatever the seed,
+    /// because two processes with the same number would both hold a shard. Only a test that must repeat itself sets it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn incarnation(mut self, number: u32) -> Self {
+        self.incarnation = Some(number);
+        self
+    }
+
     /// Limits the Configurators that this host runs. Default: all.
     ///
     /// A limited scope requires [`sharding`](Self::sharding). Hosts with the same [`Sharding::name`] form a group and must have the same
@@ -482,8 +492,11 @@ impl HostBuilder {
         let config_store = self
             .config_store
             .unwrap_or_else(|| Arc::new(EmbeddedConfigStore::memory()));
-        let retrying_client =
-            cluster::with_retries(&cluster::with_consistent_lists(cluster.client.clone()));
+        let seed = self
+            .seed
+            .unwrap_or_else(|| getrandom::u64().unwrap_or_default());
+        let consistent_client = cluster::with_consistent_lists(cluster.client.clone());
+        let retrying_client = cluster::with_seeded_retries(&consistent_client, seed);
         let config_store = if config_store.is_shared() {
             Arc::new(ClaimedStore::new(config_store, retrying_client.clone()))
         } else {
@@ -566,9 +579,6 @@ impl HostBuilder {
                 .with_cache_memory(cache_budgets.total(), cache_memory)
                 .with_configurators(clock.clone()),
         );
-        let seed = self
-            .seed
-            .unwrap_or_else(|| getrandom::u64().unwrap_or_default());
         let availability = Availability::new(seed, max_retry_after, clock.clone(), metrics.clone());
         let sinks = availability.observe(sinks);
         let policy = Arc::new(self.policy.unwrap_or_else(Capabilities::everything));
@@ -597,10 +607,11 @@ impl HostBuilder {
             sinks,
             availability: availability.clone(),
         };
-        let random = || getrandom::u64().unwrap_or_default();
+        let incarnation =
+            || (self.incarnation).unwrap_or_else(|| getrandom::u32().unwrap_or_default());
         let shards = self
             .sharding
-            .map(|sharding| Shards::new(sharding, clock.clone(), random()))
+            .map(|sharding| Shards::new(sharding, clock.clone(), incarnation()))
             .transpose()?;
         if self.scope.is_limited() && shards.is_none() {
             return Err(BuildError::Scope);

@@ -183,10 +183,10 @@ impl Shards {
     pub(crate) fn new(
         sharding: Sharding,
         clock: SharedClock,
-        random: u64,
+        incarnation: u32,
     ) -> Result<Arc<Self>, ShardingError> {
         sharding.check()?;
-        let identity = format!("{}-{:08x}", sharding.host, random >> 32);
+        let identity = format!("{}-{incarnation:08x}", sharding.host);
         let now = (Instant::now(), clock.now());
         let shard = |_| Shard {
             ownership: ShardOwnership::Elsewhere,

@@ -11,6 +11,7 @@ use tokio::sync::mpsc;
 use configurator_core::configurator::Configurator;
 use configurator_core::request::{ObjectRef, api_version};
 
+use crate::clock::{SharedClock, SystemClock};
 use crate::resource::kind_of;
 use crate::telemetry::metrics::Metrics;
 use crate::telemetry::redaction::{Reach, Redact, Redacted, Redactor};
@@ -218,17 +219,19 @@ impl Publisher {
 /// Publishes queued Events until every [`Publisher`] is dropped. Logs and discards an Event that it cannot publish. Each Event waits up to
 /// `delay` so that later Events can join its batch.
 pub async fn publish(client: Client, events: mpsc::Receiver<HostEvent>, delay: Duration) {
-    drain(client, events, delay, |event| (event, None)).await;
+    let clock = Arc::new(SystemClock);
+    drain(client, clock, events, delay, |event| (event, None)).await;
 }
 
 /// Works like [`publish`], for either kind of queue.
 pub(crate) async fn drain<T>(
     client: Client,
+    clock: SharedClock,
     mut events: mpsc::Receiver<T>,
     delay: Duration,
     open: fn(T) -> AttributedEvent,
 ) {
-    let mut recorder = recorder::Recorder::new(client);
+    let mut recorder = recorder::Recorder::new(client, clock);
     while let Some(batch) = next_batch(&mut events, delay).await {
         for item in batch {
             let (event, author) = open(item);

@@ -339,7 +339,7 @@ pub(crate) async fn run(tenancy: Arc<Tenancy>, client: kube::Client, seed: u64) 
     let mut has_failed = false;
     loop {
         tokio::select! {
-            Ok(()) = namespaces.changed() => {}
+            biased;
             Some(update) = updates.next() => match update {
                 Update::Listed(listed) => {
                     has_failed = false;
@@ -369,6 +369,7 @@ pub(crate) async fn run(tenancy: Arc<Tenancy>, client: kube::Client, seed: u64) 
                     }
                 }
             },
+            Ok(()) = namespaces.changed() => {}
         }
         let all = namespaces.borrow_and_update().clone();
         if let (Some(parsed), Some(all)) = (&parsed, all) {

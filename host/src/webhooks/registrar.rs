@@ -125,6 +125,7 @@ impl Registrar {
             });
             self.clock.sleep(DEBOUNCE).await;
             tokio::select! {
+                biased;
                 Some(_) = events.next() => {}
                 () = conversions.changed() => {}
                 _ = entries.changed() => {}

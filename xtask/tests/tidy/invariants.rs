@@ -69,6 +69,13 @@ fn only_the_clock_and_the_module_copies_read_the_system_time() {
 }
 
 #[test]
+fn no_select_of_the_host_or_the_embedded_api_chooses_at_random() {
+    let unbiased = r"select! \{\s*([^\sb]|b[^i])";
+    check(&HOST, unbiased, expect![""]);
+    check(&["host/apiserver/src"], unbiased, expect![""]);
+}
+
+#[test]
 fn the_core_has_no_io_clock_or_global_state() {
     let impure = format!("{IO_OR_CLOCK}|std::net|static mut|thread_local!|Mutex|Atomic");
     check(&["host/core/src"], &impure, expect![""]);

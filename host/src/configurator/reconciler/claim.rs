@@ -142,6 +142,7 @@ impl Reconciler {
             let key = self.desired.borrow().key();
             tracing::warn!(configurator = %key, %fault, "the claim could not be released; the host retries");
             tokio::select! {
+                biased;
                 () = drain.cancelled() => return,
                 () = self.host.clock.sleep(claims.interval()) => {}
             }

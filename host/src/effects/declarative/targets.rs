@@ -1,6 +1,6 @@
 //! The targets of declarative requests in progress. The host sends a *declarative request* without waiting for its result.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use configurator_core::request::ObjectRef;
@@ -59,7 +59,7 @@ impl Target {
 /// A bounded map of targets by name.
 #[derive(Default)]
 pub(super) struct Targets {
-    by_name: HashMap<String, Target>,
+    by_name: BTreeMap<String, Target>,
     /// The number of targets for each namespace.
     by_namespace: HashMap<String, usize>,
 }

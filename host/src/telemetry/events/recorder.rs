@@ -9,11 +9,12 @@ use k8s_openapi::api::events::v1::Event;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use k8s_openapi::jiff;
 use kube::Client;
-use kube::api::{Api, ObjectMeta, Patch, PatchParams, PostParams};
+use kube::api::{Api, Patch, PatchParams, PostParams};
 use serde_json::json;
 
 use super::{HostEvent, MAX_ACTION, MAX_NOTE, Subject, truncate};
-use crate::clock::{Clock as _, SystemClock};
+use crate::clock::SharedClock;
+use crate::cluster::race::Race;
 use crate::objects::{hash, if_exists};
 
 const CONTROLLER: &str = "configurator";
@@ -24,8 +25,12 @@ const SERIES_TIMEOUT: Duration = Duration::from_mins(6);
 /// The number of characters of a subject's name that the name of its Event starts with.
 const MAX_PREFIX: usize = 200;
 
+/// The number of names that the recorder tries for an Event.
+const MAX_NAMES: u32 = 8;
+
 pub(super) struct Recorder {
     client: Client,
+    clock: SharedClock,
     /// The open series, by the hash of what their Events share.
     series: HashMap<u64, Series>,
     /// The time of the last Event in microseconds. It only grows, so that names are unique and sort by time.
@@ -39,9 +44,10 @@ struct Series {
 }
 
 impl Recorder {
-    pub(super) fn new(client: Client) -> Self {
+    pub(super) fn new(client: Client, clock: SharedClock) -> Self {
         Self {
             client,
+            clock,
             series: HashMap::new(),
             last_time: 0,
         }
@@ -59,7 +65,7 @@ impl Recorder {
             action,
             message,
         } = event;
-        let now = SystemClock.now();
+        let now = self.clock.now();
         self.last_time = now.as_millis().saturating_mul(1000).max(self.last_time + 1);
         let time = MicroTime(jiff::Timestamp::from_microsecond(self.last_time).unwrap_or_default());
         let action = truncate(action, MAX_ACTION);
@@ -92,16 +98,8 @@ impl Recorder {
                 return Ok(());
             }
         }
-        let name = format!(
-            "{}.{:x}",
-            prefix_of(&subject.key.name),
-            self.last_time.saturating_mul(1000)
-        );
+        let prefix = prefix_of(&subject.key.name);
         let event = Event {
-            metadata: ObjectMeta {
-                name: Some(name.clone()),
-                ..ObjectMeta::default()
-            },
             event_time: Some(time),
             regarding: Some(subject.reference()),
             related: author.map(Subject::reference),
@@ -113,7 +111,7 @@ impl Recorder {
             reporting_instance: Some(CONTROLLER.to_owned()),
             ..Event::default()
         };
-        api.create(&PostParams::default(), &event).await?;
+        let name = self.create(&api, &prefix, event).await?;
         self.series.insert(
             id,
             Series {
@@ -123,6 +121,29 @@ impl Recorder {
             },
         );
         Ok(())
+    }
+
+    /// Creates an Event, and returns its name. Another host may have used a name in the same millisecond.
+    async fn create(
+        &mut self,
+        api: &Api<Event>,
+        prefix: &str,
+        mut event: Event,
+    ) -> kube::Result<String> {
+        let mut attempts = 1;
+        loop {
+            let name = format!("{prefix}.{:x}", self.last_time.saturating_mul(1000));
+            event.metadata.name = Some(name.clone());
+            match api.create(&PostParams::default(), &event).await {
+                Err(error)
+                    if Race::of(&error, "events") == Some(Race::Created)
+                        && attempts < MAX_NAMES =>
+                {
+                    (attempts, self.last_time) = (attempts + 1, self.last_time + 1);
+                }
+                created => return created.map(|_| name),
+            }
+        }
     }
 }
 
