@@ -7,7 +7,6 @@ pub(crate) mod hold;
 pub(crate) mod pinned_modules;
 pub(crate) mod source_code;
 
-use std::collections::{HashMap, HashSet};
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
@@ -25,10 +24,6 @@ pub struct Rollout {
     modules: RwLock<Modules>,
     /// The finished runs of the canary.
     canary_runs: Mutex<RunCounts>,
-    /// The canary's objects that failed on the stable module, by uid. The same failure does not count against the canary.
-    stable_failures: Mutex<HashMap<String, Symptom>>,
-    /// The uids of the objects whose current attempt has reported them as failed or retrying.
-    troubled: Mutex<HashSet<String>>,
 }
 
 // These traits are part of the released API. Each locked value is valid after every single assignment, so a panic cannot corrupt it.
@@ -60,8 +55,6 @@ impl Rollout {
                 rolled_back,
             }),
             canary_runs: Mutex::default(),
-            stable_failures: Mutex::default(),
-            troubled: Mutex::default(),
         }
     }
 
@@ -163,38 +156,16 @@ impl Rollout {
         }
     }
 
-    pub(crate) fn set_stable_failures(&self, failures: HashMap<String, Symptom>) {
-        *self.stable_failures.lock() = failures;
-    }
-
-    pub(crate) fn forget_stable_failure(&self, uid: &str) {
-        self.stable_failures.lock().remove(uid);
-    }
-
-    pub(crate) fn set_trouble(&self, uid: &str, is_troubled: bool) {
-        match is_troubled {
-            true => self.troubled.lock().insert(uid.to_owned()),
-            false => self.take_trouble(uid),
-        };
-    }
-
-    pub(crate) fn take_trouble(&self, uid: &str) -> bool {
-        self.troubled.lock().remove(uid)
-    }
-
     /// Returns whether an attempt has failures, and the stable module had each of them too.
     fn repeats_stable_failures(
-        &self,
+        stable_failure: impl Fn(&str) -> Option<Box<Symptom>>,
         members: &[RunMember],
         end: &RunEnd,
         departed: &[DepartedMember],
         has_faulty_entry: bool,
     ) -> bool {
-        let known = self.stable_failures.lock();
         let is_known = |member: &RunMember, symptom: &Symptom| {
-            known
-                .get(&member.uid)
-                .is_some_and(|before| before.resembles(symptom))
+            stable_failure(&member.uid).is_some_and(|before| before.resembles(symptom))
         };
         let symptom = end.failure().map(Symptom::of);
         let repeats = match symptom.or(has_faulty_entry.then_some(Symptom::Retrying)) {
@@ -208,16 +179,18 @@ impl Rollout {
                 .all(|left| is_known(&left.member, &Symptom::of(&left.failure)))
     }
 
-    /// Counts an attempt of the canary that has finished its run, or has a [conclusive](is_conclusive) failure.
+    /// Counts an attempt of the canary that has finished its run, or has a [conclusive](is_conclusive) failure. `stable_failure` returns
+    /// how the object with a uid has failed on the stable module.
     pub(crate) fn record_attempt(
         &self,
         run: &Run,
         end: &RunEnd,
         departed: &[DepartedMember],
         has_faulty_entry: bool,
+        stable_failure: impl Fn(&str) -> Option<Box<Symptom>>,
     ) {
-        let module = run.module();
-        if self.repeats_stable_failures(run.members(), end, departed, has_faulty_entry) {
+        let (module, members) = (run.module(), run.members());
+        if Self::repeats_stable_failures(stable_failure, members, end, departed, has_faulty_entry) {
             return;
         }
         let mut failures = departed

@@ -12,6 +12,7 @@ mod handle;
 mod health;
 mod holds;
 mod inspections;
+mod leaving;
 mod leftovers;
 mod listing;
 mod machines;
@@ -54,9 +55,9 @@ use self::runs::Runs;
 use crate::effects::declarative::DeclarativeRequests;
 use crate::effects::parking::Availability;
 use crate::machine::commands::CommandEvent;
-use crate::machine::inbox::InboxEvent;
 use crate::machine::pending::CommandLimits;
 use crate::run::driver::{PausedWork, RunContext, RunReport};
+use crate::run::object_records::ObjectRecords;
 use crate::sets::{self, WatchOptions};
 use crate::shards::{ConfiguratorClaim, Permit};
 use crate::tasks::{TaskKind, Tasks};
@@ -259,7 +260,7 @@ impl Worker {
             self.execute(actions);
         }
         let loops = &self.parts.context.writes.loops;
-        if loops.sweep(now, |key| self.failures.is_looping(key)) {
+        if loops.sweep(now, |key| self.queue.is_looping(key)) {
             self.reporting.mark_changed();
         }
         self.tick_commands(now);
@@ -268,6 +269,11 @@ impl Worker {
     }
 
     fn initialize(&mut self) {
+        let context = &self.parts.context;
+        if context.machine.is_some() {
+            let positions = context.objects.part(|record| &mut record.position);
+            context.series.follow_machines(positions);
+        }
         self.follow_schedule();
         self.on_availability();
         match self.parts.claim.clone() {
@@ -283,19 +289,17 @@ impl Worker {
         self.parts.policies.of(namespace).ceiling.clone()
     }
 
-    fn now(&self) -> Timestamp {
-        self.parts.context.clock.now()
+    fn records(&self) -> &ObjectRecords {
+        &self.parts.context.objects
     }
 
-    /// Delivers an event to an object's machine, and schedules a turn unless one is running.
-    fn wake_machine(&mut self, key: &ObjectRef, event: InboxEvent) {
-        if let InboxEvent::Command(..) = event {
-            self.queue.lift_throttle(key);
-        }
-        self.machines.open_inbox(key).put(event);
-        let now = self.now();
-        let actions = self.queue.schedule_now(key, now);
-        self.execute(actions);
+    /// Returns the uid of the object that has this name now, if the queue has one.
+    fn uid_of(&self, key: &ObjectRef) -> Option<&str> {
+        self.queue.known(key).map(|(uid, _)| uid)
+    }
+
+    fn now(&self) -> Timestamp {
+        self.parts.context.clock.now()
     }
 
     /// Handles a change in the availability of servers.
@@ -314,8 +318,7 @@ impl Worker {
         let now = self.now();
         let (changed, canary) = change.apply(&self.parts.context.rollout);
         self.queue.set_canary(canary, now);
-        let failures = self.queue.stable_failures().collect();
-        self.parts.context.rollout.set_stable_failures(failures);
+        self.record_stable_failures();
         // A canary defers deletions until it is promoted. Its objects then need another run, although their module is unchanged.
         let has_deferred_deletions = self.parts.context.sets.is_some() && canary.is_none();
         let is_changed = |uid: &str| has_deferred_deletions || changed.contains(uid);

@@ -40,6 +40,8 @@ pub mod glob;
 pub mod graph;
 pub mod kubernetes_call;
 pub mod layers;
+#[doc(hidden)]
+pub mod lifecycle;
 pub mod loop_guard;
 pub mod machine;
 pub mod metric;

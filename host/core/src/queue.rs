@@ -35,6 +35,7 @@ mod canary;
 mod cause;
 mod counts;
 mod health;
+mod lookups;
 mod members;
 mod object_state;
 mod objects;
@@ -324,8 +325,7 @@ impl<R> Queue<R> {
     /// Returns whether the object has a run in progress.
     #[must_use]
     pub fn is_running(&self, key: &ObjectRef) -> bool {
-        let work = self.objects.get(key).map(|state| state.work);
-        matches!(work, Some(Work::Running(_)))
+        self.running(key).is_some()
     }
 
     /// Returns the chain that runs for a deleted object, if any.

@@ -8,7 +8,7 @@ use configurator_core::request::ObjectRef;
 use configurator_core::run::Run;
 
 use super::ReadCache;
-use super::query::Query;
+use super::query::{Query, in_order};
 use super::view::KnownChange;
 use crate::cluster::faults::fault_of;
 use crate::objects::hash;
@@ -70,8 +70,8 @@ impl Absences {
         self.0.remove(reader);
     }
 
-    pub(super) fn retain(&mut self, keep: impl Fn(&ObjectRef) -> bool) {
-        self.0.retain(|key, _| keep(key));
+    pub(super) fn readers(&self) -> impl Iterator<Item = &ObjectRef> {
+        self.0.keys()
     }
 }
 
@@ -103,7 +103,10 @@ impl ReadCache {
             .absences
             .of_batch(run.members().iter().map(|member| &member.key));
         let mut outcome = Ok(());
-        for (query, found) in &all.reads {
+        for query in &in_order(all.reads.keys()) {
+            let Some(found) = all.reads.get(query) else {
+                continue;
+            };
             let subject = format!("confirming a cached read of {}", query.resource.plural);
             let fetching = query.fetch(&cache.parts.client, |object| {
                 let key = object.key();

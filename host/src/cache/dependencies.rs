@@ -61,10 +61,16 @@ struct Readers {
 }
 
 impl Readers {
+    /// Returns the first reader by name that has a request in flight.
+    fn writer(&mut self) -> Option<&mut Seen> {
+        let writers = self.seen.iter_mut().filter(|(_, seen)| seen.in_flight > 0);
+        writers.min_by_key(|(key, _)| *key).map(|(_, seen)| seen)
+    }
+
     /// Returns whether a new version of a write's target needs no comparison now: it comes from the last write, or the response to a write
     /// in flight will tell.
     fn accounts_for(&mut self, version: NonZeroU64) -> bool {
-        if let Some(writer) = self.seen.values_mut().find(|seen| seen.in_flight > 0) {
+        if let Some(writer) = self.writer() {
             writer.early_version = writer.early_version.max(Some(version));
             return true;
         }
@@ -126,6 +132,10 @@ impl Dependencies {
         progress: Progress,
         now: Timestamp,
     ) {
+        // The object has left since a declarative request was sent.
+        if matches!(progress, Progress::Ended(_)) && !self.objects.contains_key(reader) {
+            return;
+        }
         let Some(seen) = self.seen(reader, query, now) else {
             return;
         };
@@ -302,16 +312,8 @@ impl Dependencies {
         self.objects.remove(reader);
     }
 
-    pub(super) fn retain(&mut self, keep: impl Fn(&ObjectRef) -> bool) {
-        let gone: Vec<_> = self
-            .objects
-            .keys()
-            .filter(|key| !keep(key))
-            .cloned()
-            .collect();
-        for key in gone {
-            self.forget(&key);
-        }
+    pub(super) fn readers(&self) -> impl Iterator<Item = &ObjectRef> {
+        self.objects.keys().map(Arc::as_ref)
     }
 
     pub(super) fn queries(&self) -> impl Iterator<Item = &Arc<Query>> {
@@ -475,7 +477,7 @@ impl Dependencies {
             {
                 return;
             }
-            if let Some(writer) = readers.seen.values_mut().find(|seen| seen.in_flight > 0) {
+            if let Some(writer) = readers.writer() {
                 writer.has_missed_comparison = true;
                 return;
             }
@@ -719,6 +721,15 @@ mod tests {
             ),
             (0, 0, 0, 0)
         );
+    }
+
+    #[test]
+    fn a_late_response_does_not_bring_back_its_object() {
+        let (mut all, reader, query, now) = fixture();
+        all.record(&reader, &query, Progress::Sent, now);
+        all.forget(&reader);
+        all.record(&reader, &query, Progress::Ended(Some(at(1))), now);
+        assert_eq!((all.readers().count(), all.bytes), (0, 0));
     }
 
     #[test]

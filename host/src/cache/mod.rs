@@ -170,13 +170,14 @@ impl ReadCache {
         }
     }
 
-    /// Forgets all objects except those that `keep` selects.
-    pub(crate) fn retain(&self, keep: impl Fn(&ObjectRef) -> bool) {
-        if let Some(cache) = self.active() {
-            let mut state = cache.state();
-            state.dependencies.retain(&keep);
-            state.absences.retain(&keep);
-        }
+    /// Returns the objects whose reads the cache remembers.
+    pub(crate) fn readers(&self) -> Vec<ObjectRef> {
+        let Some(cache) = self.active() else {
+            return Vec::new();
+        };
+        let state = cache.state();
+        let readers = state.dependencies.readers().chain(state.absences.readers());
+        readers.cloned().collect()
     }
 
     /// Ends the watches. Declarative requests that are still queued go to the server.

@@ -12,16 +12,20 @@ use configurator_core::request::ObjectRef;
 use kube::api::ApiResource;
 use parking_lot::Mutex;
 
+use self::fields::Managers;
 pub(crate) use self::fields::{OwnFields, Writer};
 pub(crate) use self::loops::{Loops, SharedLineage};
 use crate::clock::SharedClock;
+
+/// The versions that writes have given objects, each with its writer.
+type Versions = BTreeMap<ObjectRef, Vec<(Writer, u64)>>;
 
 /// The writes of one Configurator on this host.
 pub(crate) struct OwnWrites {
     watched: ApiResource,
     /// The versions of watched objects that the worker has not taken yet.
-    versions: Mutex<BTreeMap<ObjectRef, u64>>,
-    pub fields: OwnFields,
+    versions: Mutex<Versions>,
+    pub managers: Managers,
     pub loops: Loops,
 }
 
@@ -35,7 +39,7 @@ impl OwnWrites {
         Self {
             watched,
             versions: Mutex::default(),
-            fields: OwnFields::new(configurator),
+            managers: Managers::new(configurator),
             loops: Loops::new(configurator, lineage, clock),
         }
     }
@@ -47,14 +51,12 @@ impl OwnWrites {
 
     /// Records the version that a write has given an object of the watched kind.
     pub(crate) fn record(&self, key: ObjectRef, writer: Writer, version: u64) {
-        self.fields.record_write(&key, writer, version);
         let mut versions = self.versions.lock();
-        let newest = versions.entry(key).or_default();
-        *newest = version.max(*newest);
+        versions.entry(key).or_default().push((writer, version));
     }
 
     /// Takes the versions since the last call.
-    pub(crate) fn take_versions(&self) -> BTreeMap<ObjectRef, u64> {
+    pub(crate) fn take_versions(&self) -> Versions {
         std::mem::take(&mut *self.versions.lock())
     }
 }

@@ -2,15 +2,14 @@
 //!
 //! For a Namespace that owns a set, the host tracks the same states, but writes nothing.
 
-use std::collections::HashSet;
-
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::lifecycle::FinalizerState;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore;
 use kube::api::{ApiResource, ObjectMeta, Patch, PatchParams};
 use kube::{Client, ResourceExt};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use serde::Deserialize;
 use serde_json::json;
 
@@ -18,6 +17,7 @@ use crate::cache::ReadCache;
 use crate::cluster::faults::{fault_of, is_uid_mismatch};
 use crate::cluster::race::Race;
 use crate::objects;
+use crate::records::part::Part;
 use crate::resource::key_of;
 
 /// The maximum number of attempts for a change that conflicts with another writer.
@@ -34,23 +34,10 @@ pub struct Finalizer {
     /// The annotation with the identity mark, which comes and goes with the finalizer.
     annotation: String,
     cache: ReadCache,
-    state: Mutex<FinalizerState>,
-}
-
-/// The state of the finalizer on objects, by uid.
-#[derive(Default)]
-struct FinalizerState {
-    /// Objects that have the finalizer, or are about to get it.
-    placed: HashSet<String>,
-    /// Objects whose finalizer the host is about to release. Watch events of these objects may be stale.
-    releasing: HashSet<String>,
-    /// Objects that had the finalizer when their cleanup became due.
-    due: HashSet<String>,
-    /// Objects whose cleanup continues only if a read shows that nobody has released them.
-    doubted: HashSet<String>,
+    states: Part<FinalizerState>,
     /// The highest resource version at which the host released an object. A watch event for any object at this version or earlier may be
     /// stale.
-    released: Option<u64>,
+    released: Mutex<Option<u64>>,
 }
 
 /// The outcome of a change.
@@ -96,50 +83,53 @@ impl Finalizer {
             annotation: restore::annotation(configurator),
             manager: configurator_core::field_manager::of_requests(configurator),
             cache: ReadCache::default(),
-            state: Mutex::default(),
+            states: Part::detached(),
+            released: Mutex::default(),
         }
     }
 
-    /// Makes the changes of the finalizer visible to cached reads.
-    pub(crate) fn with_cache(self, cache: ReadCache) -> Self {
-        Self { cache, ..self }
+    /// Makes the changes of the finalizer visible to a worker's cached reads, and keeps its states in the worker's records.
+    pub(crate) fn of_worker(self, cache: ReadCache, states: Part<FinalizerState>) -> Self {
+        Self {
+            cache,
+            states,
+            ..self
+        }
     }
 
     /// Records that the object had the finalizer at this version (`None` if the server's versions are not numeric). Ignores an observation
     /// that is not newer than the last release, so that [`place`](Self::place) queries the API instead.
     pub fn record_placed(&self, uid: &str, version: Option<u64>) {
-        let mut state = self.state();
-        let may_be_stale = state
-            .released
-            .is_some_and(|released| version.is_none_or(|version| version <= released));
-        if !may_be_stale && !state.releasing.contains(uid) {
-            state.placed.insert(uid.to_owned());
-        }
+        self.states.open(uid, |state| {
+            let may_be_stale = (*self.released.lock())
+                .is_some_and(|released| version.is_none_or(|version| version <= released));
+            state.is_placed |= !may_be_stale && !state.is_releasing;
+        });
     }
 
     /// Records that the object lacks the finalizer, which `kubectl replace` removes.
     pub(crate) fn record_missing(&self, uid: &str) {
-        self.state().placed.remove(uid);
+        self.states.update(uid, |state| state.is_placed = false);
     }
 
     /// Records that the object has the finalizer, and that its cleanup is due.
     pub(crate) fn record_due(&self, uid: &str) {
-        self.state().due.insert(uid.to_owned());
+        self.states.open(uid, |state| state.is_due = true);
     }
 
     /// Returns whether the object had the finalizer when its cleanup became due.
     pub(crate) fn is_due(&self, uid: &str) -> bool {
-        self.state().due.contains(uid)
+        self.states.get(uid).is_due
     }
 
     /// Records that the watch does not show the finalizer on an object that awaits its cleanup.
     pub(crate) fn doubt(&self, uid: &str) {
-        self.state().doubted.insert(uid.to_owned());
+        self.states.open(uid, |state| state.is_doubted = true);
     }
 
     /// Returns whether the cleanup of the object must first check that nobody has released it.
     pub(crate) fn is_doubted(&self, uid: &str) -> bool {
-        self.state().doubted.contains(uid)
+        self.states.get(uid).is_doubted
     }
 
     /// Returns whether the object is being deleted without this finalizer.
@@ -154,25 +144,22 @@ impl Finalizer {
 
     /// Returns whether the finalizer is marked for release and still in place.
     pub(crate) fn is_releasing(&self, uid: &str) -> bool {
-        self.state().releasing.contains(uid)
+        self.states.get(uid).is_releasing
     }
 
     /// Marks the finalizer for [release](Self::release). A later call to [`place`](Self::place) removes the mark.
     pub fn mark_for_release(&self, uid: &str) {
-        let mut state = self.state();
-        state.placed.remove(uid);
-        state.due.remove(uid);
-        state.doubted.remove(uid);
-        state.releasing.insert(uid.to_owned());
+        self.states
+            .open(uid, |state| *state = FinalizerState::RELEASING);
     }
 
     /// Forgets the matching objects, because another host now manages their finalizers.
     pub fn forget_objects(&self, is_released: impl Fn(&str) -> bool) {
-        let mut state = self.state();
-        state.placed.retain(|uid| !is_released(uid));
-        state.releasing.retain(|uid| !is_released(uid));
-        state.due.retain(|uid| !is_released(uid));
-        state.doubted.retain(|uid| !is_released(uid));
+        self.states.update_all(|uid, state| {
+            if is_released(uid) {
+                *state = FinalizerState::default();
+            }
+        });
     }
 
     /// Adds the finalizer if it is missing, and returns whether this call added it. Skips an object that is deleted or being deleted.
@@ -198,16 +185,16 @@ impl Finalizer {
         mark: Option<&str>,
     ) -> Result<bool, Fault> {
         // Mark the object as placed first, so that a release in progress sees the mark.
-        {
-            let mut state = self.state();
-            state.releasing.remove(uid);
-            if !state.placed.insert(uid.to_owned()) {
-                return Ok(false);
-            }
+        let was_placed = self.states.update(uid, |state| {
+            state.is_releasing = false;
+            std::mem::replace(&mut state.is_placed, true)
+        });
+        if was_placed == Some(true) {
+            return Ok(false);
         }
         let added = self.add(key, uid, object.read().ok(), mark).await;
         if added.is_err() {
-            self.state().placed.remove(uid);
+            self.record_missing(uid);
         }
         added
     }
@@ -235,17 +222,19 @@ impl Finalizer {
     /// # Errors
     /// Fails if the API is unreachable or rejects the request.
     pub async fn release(&self, key: &ObjectRef, uid: &str) -> Result<(), Fault> {
-        if self.state().placed.contains(uid) {
+        if self.states.get(uid).is_placed {
             return Ok(());
         }
         let version = self.remove(key, uid).await?;
-        let is_placed = {
-            let mut state = self.state();
-            state.released = state.released.max(version);
-            state.releasing.remove(uid);
-            state.placed.contains(uid)
-        };
-        match is_placed {
+        {
+            let mut released = self.released.lock();
+            *released = version.max(*released);
+        }
+        let is_placed = self.states.update(uid, |state| {
+            state.is_releasing = false;
+            state.is_placed
+        });
+        match is_placed == Some(true) {
             // `place` may have read the object before the removal.
             true => self.add(key, uid, None, None).await.map(drop),
             false => Ok(()),
@@ -294,10 +283,6 @@ impl Finalizer {
             .iter()
             .map(|object| (key_of(object), object.uid().unwrap_or_default()))
             .collect())
-    }
-
-    fn state(&self) -> MutexGuard<'_, FinalizerState> {
-        self.state.lock()
     }
 
     /// Replaces the finalizers with the list that `desired` returns, or keeps them if it returns `None`. `observed` is the last observed

@@ -14,7 +14,7 @@
 mod restore;
 mod run_keys;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 
 use configurator_core::configurator::Configurator;
@@ -30,13 +30,13 @@ use configurator_core::time::Timestamp;
 use configurator_core::trigger::Trigger;
 use configurator_guest::module::Module;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 
 use self::run_keys::{ChosenKey, StoredKey};
 use crate::clock::SharedClock;
 use crate::effects::executor::IdempotencyKeys;
 use crate::records::identity::Origins;
+use crate::records::part::Part;
 use crate::records::seal::{HostKey, StateKey};
 use crate::sinks::cipher::Cipher;
 use crate::sinks::configstore::{ConfigStore, Fence, segments_below};
@@ -62,10 +62,16 @@ pub(crate) struct Effects {
     /// True if the Configurator may send HTTP requests, or records its ticks under the same prefix.
     is_enabled: bool,
     clock: SharedClock,
+    memories: Part<Option<Box<ObjectMemory>>>,
+}
+
+/// The facts about an object's effects that the config store lacks.
+#[derive(Default)]
+pub(crate) struct ObjectMemory {
     /// The store keys of requests that got a response but that the host could not remove yet.
-    completed: Mutex<HashSet<String>>,
-    /// The stored run keys that this worker uses, by the uid of the object.
-    run_keys: Mutex<HashMap<String, StoredKey>>,
+    completed: BTreeSet<String>,
+    /// The stored run key that this worker uses.
+    run_key: Option<StoredKey>,
 }
 
 /// The effects that one run has read so far.
@@ -130,6 +136,7 @@ impl Effects {
         configurator: &Configurator,
         clock: SharedClock,
         origins: Arc<Origins>,
+        memories: Part<Option<Box<ObjectMemory>>>,
     ) -> Self {
         Self {
             origins,
@@ -143,8 +150,7 @@ impl Effects {
                     .as_ref()
                     .is_some_and(|schedule| schedule.catch_up),
             clock,
-            completed: Mutex::default(),
-            run_keys: Mutex::default(),
+            memories,
         }
     }
 
@@ -237,7 +243,7 @@ impl Effects {
         known: &mut RunEffects,
         fences: &[Fence],
     ) {
-        let mut completed = Vec::new();
+        let mut has_completed = false;
         for result in results {
             let Some(stored) = keyed.stored.get(&result.request_name) else {
                 continue;
@@ -250,14 +256,13 @@ impl Effects {
             let pending = known.pending(&stored.uid);
             if !is_pending && pending.is_some_and(|requests| requests.remove(&stored.key).is_some())
             {
-                completed.push(stored.key.clone());
+                has_completed = true;
+                self.remember(&stored.uid, |memory| {
+                    memory.completed.insert(stored.key.clone())
+                });
             }
         }
-        if completed.is_empty() {
-            return;
-        }
-        self.completed().extend(completed);
-        if let Err(fault) = self.write(Vec::new(), known, fences).await {
+        if has_completed && let Err(fault) = self.write(Vec::new(), known, fences).await {
             tracing::warn!(target: "configurator_host::idempotency", %fault, "completed HTTP requests could not be removed from the config store; the host retries when it stores the next requests");
         }
     }
@@ -271,8 +276,6 @@ impl Effects {
             return Ok(());
         }
         let prefix = format!("{}{uid}/", self.prefix);
-        self.run_keys.lock().remove(uid);
-        self.completed().retain(|key| !key.starts_with(&prefix));
         self.store
             .write(vec![Write::DeletePrefix(prefix)], fences)
             .await
@@ -359,7 +362,7 @@ impl Effects {
         self.store.stamp(&prefix, fences).await?;
         let mut pending: BTreeMap<String, String> =
             self.store.scan(&prefix).await?.into_iter().collect();
-        pending.retain(|key, _| !self.completed().contains(key));
+        pending.retain(|key, _| !self.is_completed(&uid, key));
         let cause_key = format!("{prefix}{CAUSE}");
         let record = pending.remove(&cause_key);
         let mut record: Option<CauseRecord> =
@@ -413,30 +416,42 @@ impl Effects {
         known: &RunEffects,
         fences: &[Fence],
     ) -> Result<(), Fault> {
-        let is_of_run = |key: &&String| {
-            let parts = key
-                .strip_prefix(&self.prefix)
-                .and_then(|rest| rest.split_once('/'));
-            parts.is_some_and(|(uid, _)| known.objects.contains_key(uid))
-        };
-        let completed: Vec<String> = self.completed().iter().filter(is_of_run).cloned().collect();
+        let mut completed = Vec::new();
+        for uid in known.objects.keys() {
+            self.remember(uid, |memory| {
+                completed.extend((memory.completed.iter()).map(|key| (uid.clone(), key.clone())));
+            });
+        }
         let puts: HashSet<&String> = writes.iter().filter_map(put_key).collect();
-        let deletes = completed.iter().filter(|key| !puts.contains(key));
-        let deletes: Vec<Write> = deletes.cloned().map(Write::Delete).collect();
+        let deletes = completed.iter().filter(|(_, key)| !puts.contains(key));
+        let deletes = Vec::from_iter(deletes.map(|(_, key)| Write::Delete(key.clone())));
         writes.splice(0..0, deletes);
         if writes.is_empty() {
             return Ok(());
         }
         self.store.write(writes, fences).await?;
-        let mut remaining = self.completed();
-        completed.iter().for_each(|key| {
-            remaining.remove(key);
-        });
+        self.record_removed(&completed);
         Ok(())
     }
 
-    fn completed(&self) -> MutexGuard<'_, HashSet<String>> {
-        self.completed.lock()
+    /// Records that the store no longer has these completed records. Each is the uid of an object, and a store key.
+    fn record_removed(&self, removed: &[(String, String)]) {
+        for (uid, key) in removed {
+            self.remember(uid, |memory| memory.completed.remove(key));
+        }
+    }
+
+    fn is_completed(&self, uid: &str, key: &str) -> bool {
+        self.remember(uid, |memory| memory.completed.contains(key)) == Some(true)
+    }
+
+    /// Reads or changes the memory of an object, unless the object has left.
+    fn remember<R>(&self, uid: &str, change: impl FnOnce(&mut ObjectMemory) -> R) -> Option<R> {
+        self.memories.update(uid, |memory| {
+            let result = change(memory.get_or_insert_default());
+            memory.take_if(|memory| memory.completed.is_empty() && memory.run_key.is_none());
+            result
+        })
     }
 }
 

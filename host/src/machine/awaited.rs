@@ -3,7 +3,7 @@
 //! The host notifies a machine once of each version, including the first, because the object may have changed before the watch started. The
 //! machine's state records the last version it saw, so a restart wakes only the machines whose objects have changed since.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::task::{Context, Poll};
 
 use configurator_core::machine::state::ObservedVersion;
@@ -18,7 +18,7 @@ use crate::watching::informers::{self, Revocations, Watch};
 type Metadata = PartialObjectMeta<DynamicObject>;
 
 /// A kind in a namespace.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Kind {
     group: String,
     version: String,
@@ -46,7 +46,7 @@ struct AwaitedKind {
     /// `None` until the first listing is complete.
     versions: Option<Versions>,
     /// The waiting machines, by the name of the object they wait for.
-    machines: HashMap<String, BTreeSet<ObjectRef>>,
+    machines: BTreeMap<String, BTreeSet<ObjectRef>>,
 }
 
 /// An object that a machine waits for.
@@ -65,7 +65,7 @@ pub(crate) struct AwaitedWatches {
     client: Client,
     revocations: Revocations,
     seed: u64,
-    watches: HashMap<Kind, AwaitedKind>,
+    watches: BTreeMap<Kind, AwaitedKind>,
     machines: HashMap<ObjectRef, Vec<AwaitedObject>>,
     woken: Vec<Wakeup>,
 }
@@ -76,7 +76,7 @@ impl AwaitedWatches {
             client,
             revocations,
             seed,
-            watches: HashMap::new(),
+            watches: BTreeMap::new(),
             machines: HashMap::new(),
             woken: Vec::new(),
         }
@@ -93,7 +93,7 @@ impl AwaitedWatches {
                 .or_insert_with_key(|kind| AwaitedKind {
                     updates: watch_metadata(&self.client, &self.revocations, kind, self.seed),
                     versions: None,
-                    machines: HashMap::new(),
+                    machines: BTreeMap::new(),
                 });
             let machines = watch.machines.entry(object.name.clone()).or_default();
             machines.insert(machine.clone());
@@ -128,6 +128,11 @@ impl AwaitedWatches {
         if !objects.is_empty() {
             self.machines.insert(machine.clone(), objects);
         }
+    }
+
+    /// Returns the machines that wait for an object.
+    pub(crate) fn machines(&self) -> impl Iterator<Item = &ObjectRef> {
+        self.machines.keys()
     }
 
     /// Returns the next machine to wake.

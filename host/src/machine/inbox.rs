@@ -71,6 +71,11 @@ impl Inbox {
         index.and_then(|index| events.remove(index)).is_some()
     }
 
+    pub(crate) fn has_commands(&self) -> bool {
+        let events = self.events.lock();
+        (events.iter()).any(|event| matches!(event, InboxEvent::Command(..)))
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         let events = self.events.lock();
         events.is_empty()

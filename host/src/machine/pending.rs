@@ -2,7 +2,7 @@
 //!
 //! This module makes no API calls. It tells the caller which calls to make.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use configurator_core::request::ObjectRef;
@@ -47,7 +47,7 @@ pub(crate) enum EnqueueOutcome {
 pub(crate) struct PendingCommands {
     limits: CommandLimits,
     /// The pending Commands by uid, each with its expiry time.
-    commands: HashMap<String, (PendingCommand, Option<Timestamp>)>,
+    commands: BTreeMap<String, (PendingCommand, Option<Timestamp>)>,
     /// The uids of the pending Commands, by target object.
     by_target: BTreeMap<ObjectRef, Vec<String>>,
     /// The Commands, ordered by expiry time and uid.

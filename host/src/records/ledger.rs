@@ -6,15 +6,17 @@
 //! An object can reappear with the same uid while the host removes its record, because a label selects it again. Each new record therefore
 //! gets a random number, its *nonce*. A removal applies only to the record with that nonce.
 
-use std::collections::{BTreeSet, HashMap, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Arc, Weak};
 
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
+use configurator_core::lifecycle::LedgerEntry;
 use configurator_core::request::ObjectRef;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
+use crate::records::part::Part;
 use crate::records::seal::random;
 use crate::sinks::configstore::{Condition, ConfigStore, Fence, segments_below};
 
@@ -26,20 +28,14 @@ const PREFIX: &str = "ledger/";
 pub struct Ledger {
     store: Arc<dyn ConfigStore>,
     prefix: String,
-    /// The objects that are recorded, by uid.
-    recorded: Arc<Mutex<HashMap<String, KnownRecord>>>,
+    /// The records that this host knows of.
+    recorded: Part<Option<LedgerEntry>>,
     /// The records whose removal is pending. Each counts for as long as its [`EndedRecord`] exists.
     ended: Arc<Mutex<VecDeque<Weak<Entry>>>>,
 }
 
 /// The key and the text of a record.
 type Entry = (String, String);
-
-struct KnownRecord {
-    nonce: u64,
-    /// False while an earlier holder of the shard may still remove the record.
-    is_stamped: bool,
-}
 
 #[derive(Serialize, Deserialize)]
 struct Record {
@@ -72,9 +68,14 @@ impl Ledger {
         Self {
             store,
             prefix: format!("{PREFIX}{configurator_uid}/"),
-            recorded: Arc::default(),
+            recorded: Part::detached(),
             ended: Arc::default(),
         }
+    }
+
+    /// Keeps the known records in those of a worker.
+    pub(crate) fn of_worker(self, recorded: Part<Option<LedgerEntry>>) -> Self {
+        Self { recorded, ..self }
     }
 
     /// Returns the recorded objects with their uids. Omits the records that await their [removal](Self::end).
@@ -82,12 +83,20 @@ impl Ledger {
     /// # Errors
     /// Fails if the store cannot be read.
     pub async fn read(&self) -> Result<Vec<(ObjectRef, String)>, Fault> {
+        let found = self.scan().await?.into_iter().map(|(key, uid, entry)| {
+            self.recorded.open(&uid, |known| *known = Some(entry));
+            (key, uid)
+        });
+        Ok(found.collect())
+    }
+
+    /// Works like [`read`](Self::read), but leaves it to the caller to remember the entries.
+    pub(crate) async fn scan(&self) -> Result<Vec<(ObjectRef, String, LedgerEntry)>, Fault> {
         // The scan can still find a record whose removal completes meanwhile.
         let ended = self.pending_removals();
         let mut entries = self.store.scan(&self.prefix).await?;
         entries.retain(|entry| !ended.contains(entry));
         let mut found = Vec::with_capacity(entries.len());
-        let mut recorded = self.recorded.lock();
         for (key, value) in entries {
             let uid = key
                 .strip_prefix(&self.prefix)
@@ -95,20 +104,15 @@ impl Ledger {
                 .to_owned();
             match serde_json::from_str::<Record>(&value) {
                 Ok(record) => {
-                    recorded.insert(
-                        uid.clone(),
-                        KnownRecord {
-                            nonce: record.nonce,
-                            is_stamped: false,
-                        },
-                    );
-                    found.push((
-                        ObjectRef {
-                            namespace: record.namespace,
-                            name: record.name,
-                        },
-                        uid,
-                    ));
+                    let key = ObjectRef {
+                        namespace: record.namespace,
+                        name: record.name,
+                    };
+                    let entry = LedgerEntry {
+                        nonce: record.nonce,
+                        is_stamped: false,
+                    };
+                    found.push((key, uid, entry));
                 }
                 Err(error) => {
                     tracing::warn!(target: "configurator_host::ledger", key, %error, "a record of the ledger cannot be read; the host skips it")
@@ -131,13 +135,8 @@ impl Ledger {
         for (_, uid) in objects {
             self.stamp(uid, fences).await?;
         }
-        let new: Vec<&(ObjectRef, String)> = {
-            let recorded = self.recorded.lock();
-            objects
-                .iter()
-                .filter(|(_, uid)| !recorded.contains_key(uid))
-                .collect()
-        };
+        let is_new = |(_, uid): &&(ObjectRef, String)| self.recorded.get(uid).is_none();
+        let new = Vec::from_iter(objects.iter().filter(is_new));
         if new.is_empty() {
             return Ok(());
         }
@@ -147,36 +146,26 @@ impl Ledger {
             .map(|(key, uid)| Write::Put(self.key(uid), serialize_record(key, nonce)))
             .collect();
         self.store.write(writes, fences).await?;
-        let mut recorded = self.recorded.lock();
-        recorded.extend(new.into_iter().map(|(_, uid)| {
-            (
-                uid.clone(),
-                KnownRecord {
-                    nonce,
-                    is_stamped: true,
-                },
-            )
-        }));
+        let entry = LedgerEntry {
+            nonce,
+            is_stamped: true,
+        };
+        for (_, uid) in new {
+            self.recorded.update(uid, |known| *known = Some(entry));
+        }
         Ok(())
     }
 
     /// Takes over a record that this host has only read. Forgets the record if its earlier holder has removed it since.
     async fn stamp(&self, uid: &str, fences: &[Fence]) -> Result<(), Fault> {
-        let is_inherited = self
-            .recorded
-            .lock()
-            .get(uid)
-            .is_some_and(|known| !known.is_stamped);
-        if !is_inherited {
+        if self.recorded.get(uid).is_none_or(|known| known.is_stamped) {
             return Ok(());
         }
         let exists = self.store.stamp(&self.key(uid), fences).await?;
-        let mut recorded = self.recorded.lock();
-        if !exists {
-            recorded.remove(uid);
-        } else if let Some(known) = recorded.get_mut(uid) {
-            known.is_stamped = true;
-        }
+        self.recorded.update(uid, |known| match known {
+            Some(known) if exists => known.is_stamped = true,
+            _ => *known = None,
+        });
         Ok(())
     }
 
@@ -200,16 +189,22 @@ impl Ledger {
 
     /// Releases the matching objects, which another host records from now on.
     pub fn release_objects(&self, is_released: impl Fn(&str) -> bool) {
-        let mut recorded = self.recorded.lock();
-        recorded.retain(|uid, _| !is_released(uid));
+        self.recorded.update_all(|uid, known| {
+            known.take_if(|_| is_released(uid));
+        });
     }
 
     /// Stops tracking an object, and returns the record to [remove](Self::remove). From now on the host must record the object again before
     /// it handles the object.
     #[must_use]
     pub fn end(&self, key: &ObjectRef, uid: &str) -> Option<EndedRecord> {
-        let nonce = self.recorded.lock().remove(uid)?.nonce;
-        let entry = Arc::new((self.key(uid), serialize_record(key, nonce)));
+        let known = self.recorded.update(uid, Option::take)??;
+        Some(self.end_entry(key, uid, known))
+    }
+
+    /// Works like [`end`](Self::end), for an entry that the caller has taken from the object's record.
+    pub(crate) fn end_entry(&self, key: &ObjectRef, uid: &str, known: LedgerEntry) -> EndedRecord {
+        let entry = Arc::new((self.key(uid), serialize_record(key, known.nonce)));
         let mut ended = self.ended.lock();
         while ended
             .front()
@@ -218,7 +213,7 @@ impl Ledger {
             ended.pop_front();
         }
         ended.push_back(Arc::downgrade(&entry));
-        Some(EndedRecord { entry })
+        EndedRecord { entry }
     }
 
     fn pending_removals(&self) -> BTreeSet<Entry> {

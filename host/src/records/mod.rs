@@ -2,6 +2,7 @@
 
 pub(crate) mod identity;
 pub mod ledger;
+pub(crate) mod part;
 pub(crate) mod partitions;
 pub(crate) mod random_keys;
 pub mod seal;

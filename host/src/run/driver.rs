@@ -514,8 +514,10 @@ impl Driver {
         if self.machine.is_none() {
             self.publish_progress(&end, &departed).await;
         }
-        let rollout = &self.context.rollout;
-        rollout.record_attempt(&self.run, &end, &departed, self.has_faulty_entry);
+        let (rollout, objects) = (&self.context.rollout, &self.context.objects);
+        rollout.record_attempt(&self.run, &end, &departed, self.has_faulty_entry, |uid| {
+            objects.update(uid, |record| record.stable_failure.clone())?
+        });
         if let RunEnd::Finished(_) = &end {
             self.context.cache.forget_absences(&self.run);
         }

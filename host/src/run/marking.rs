@@ -3,6 +3,7 @@
 use configurator_core::configurator::Configurator;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
+use configurator_core::request::ObjectRef;
 use configurator_core::run::RunMember;
 
 use super::driver::RunContext;
@@ -10,6 +11,7 @@ use crate::cluster::faults::{fault_of, is_uid_mismatch};
 use crate::cluster::race::Race;
 use crate::deletion::finalizer::Finalizer;
 use crate::objects;
+use crate::records::identity::Marks;
 use crate::shards::Permit;
 use crate::telemetry::events::{HostEvent, Subject};
 
@@ -24,7 +26,7 @@ impl RunContext {
         let Some(marks) = self.restores.as_ref().map(|restores| &restores.marks) else {
             return Ok(());
         };
-        let Some(text) = marks.due(key, uid, self.clock.now()).await? else {
+        let Some(text) = self.due_mark(marks, key, uid).await? else {
             return Ok(());
         };
         if let Some(permit) = permit {
@@ -38,7 +40,7 @@ impl RunContext {
             Err(error) => write.fail(error),
         }
         match written {
-            Ok(_) => {}
+            Ok(_) => self.record_mark(uid, &text),
             Err(ref error @ kube::Error::Api(ref status))
                 if Race::of(error, &self.resource.plural).is_some() || is_uid_mismatch(status) => {}
             Err(kube::Error::Api(status)) if matches!(status.code, 400 | 403 | 405 | 413 | 422) => {
@@ -66,11 +68,11 @@ impl RunContext {
         observed: &Document,
     ) -> Result<bool, Fault> {
         if let Some(restores) = &self.restores
-            && let Ok(Some(text)) = restores.marks.due(key, uid, self.clock.now()).await
+            && let Ok(Some(text)) = self.due_mark(&restores.marks, key, uid).await
         {
             let placed = finalizer.place_with(key, uid, observed, Some(&text)).await;
             if placed == Ok(true) {
-                restores.marks.observe(uid, &text);
+                self.record_mark(uid, &text);
             }
             // An admission policy may allow the finalizer, and forbid the annotation.
             if !placed
@@ -81,5 +83,20 @@ impl RunContext {
             }
         }
         finalizer.place(key, uid, observed).await
+    }
+
+    async fn due_mark(
+        &self,
+        marks: &Marks,
+        key: &ObjectRef,
+        uid: &str,
+    ) -> Result<Option<String>, Fault> {
+        let seen = self.objects.update(uid, |record| record.mark).flatten();
+        marks.due(key, uid, seen, self.clock.now()).await
+    }
+
+    fn record_mark(&self, uid: &str, text: &str) {
+        self.objects
+            .update(uid, |record| record.mark = Marks::digest(text));
     }
 }

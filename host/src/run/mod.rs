@@ -3,6 +3,7 @@
 pub mod driver;
 mod inspection;
 mod marking;
+pub(crate) mod object_records;
 pub(crate) mod object_status;
 pub(crate) mod tick_records;
 

@@ -174,7 +174,8 @@ impl RunContext {
             && (conflicts::may_force(refusal, &self.host_client).await
                 || race(error) == Some(Race::Changed) && self.lacks_status(member).await)
         {
-            self.writes.fields.record_forced(key);
+            self.objects
+                .update(&member.uid, |record| record.attempt.has_forced = true);
             written = objects::apply_status(&api, &key.name, &params.force(), &body).await;
         }
         write.finish(key, &body, written.as_ref());

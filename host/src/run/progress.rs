@@ -1,7 +1,5 @@
 //! How far an object has come when an attempt ends, and the list of objects whose last attempt failed.
 
-use std::collections::BTreeMap;
-
 use configurator_core::configurator::Configurator;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::machine::phase::{Machine, PhaseKind};
@@ -10,12 +8,12 @@ use configurator_core::plan::Failure;
 use configurator_core::request::ObjectRef;
 use configurator_core::run::{Finish, Pause, RunEnd, RunMember};
 use configurator_core::time::Timestamp;
-use parking_lot::Mutex;
 
 use super::driver::RunContext;
 use crate::resource::{Cause, FailureStatus};
 use crate::telemetry::cause;
 use crate::telemetry::events::{HostEvent, Subject};
+use crate::telemetry::metrics::Position;
 use crate::telemetry::redaction::{Redact, Redacted, Redactor};
 
 /// The maximum length of a message in a status, in characters.
@@ -148,64 +146,51 @@ pub(crate) fn failure_status(
     }
 }
 
-/// The objects whose last attempt failed, by uid. An object that a server has only delayed has no value, because the queue lists it.
-#[derive(Default)]
-pub(crate) struct Retrying {
-    objects: Mutex<BTreeMap<String, Option<FailureStatus>>>,
-    /// Notifies the worker of a change outside a run.
-    pub(crate) changed: tokio::sync::Notify,
-}
-
-impl Retrying {
-    pub(crate) fn contains(&self, uid: &str) -> bool {
-        self.objects.lock().contains_key(uid)
+impl RunContext {
+    /// Returns whether the last attempt for an object has failed.
+    pub(crate) fn is_retrying(&self, uid: &str) -> bool {
+        self.objects.update(uid, |record| record.retrying.is_some()) == Some(true)
     }
 
-    pub(crate) fn remove(&self, uid: &str) {
-        if self.objects.lock().remove(uid).is_some() {
-            self.changed.notify_one();
+    /// Takes an object off the list of retrying objects.
+    pub(crate) fn end_retries(&self, uid: &str) {
+        if let Some(Some(_)) = self.objects.update(uid, |record| record.retrying.take()) {
+            self.objects.changed.notify_one();
         }
     }
 
-    /// Returns up to `limit` of the objects that `is_listed` accepts.
-    pub(crate) fn list(
+    /// Returns up to `limit` of the retrying objects that `is_listed` accepts.
+    pub(crate) fn retrying(
         &self,
         limit: usize,
         is_listed: impl Fn(&FailureStatus) -> bool,
     ) -> Vec<FailureStatus> {
-        self.objects
-            .lock()
-            .values()
-            .flatten()
-            .filter(|status| is_listed(status))
-            .take(limit)
-            .cloned()
-            .collect()
+        let mut listed = Vec::new();
+        self.objects.update_all(|_, record| {
+            if let Some(Some(status)) = record.retrying.as_deref()
+                && listed.len() < limit
+                && is_listed(status)
+            {
+                listed.push(status.clone());
+            }
+        });
+        listed
     }
 
-    pub(crate) fn retain(&self, keeps: impl Fn(&str) -> bool) {
-        self.objects.lock().retain(|uid, _| keeps(uid));
-    }
-}
-
-impl RunContext {
     /// Lists an object as retrying because the host could not remove its finalizer.
     pub(crate) fn record_unreleased(&self, key: &ObjectRef, uid: &str, failure: &Failure) {
-        let status = || {
-            Some(failure_status(
-                key,
-                uid.to_owned(),
-                failure,
-                1,
-                self.clock.now(),
-            ))
-        };
-        self.retrying
-            .objects
-            .lock()
-            .entry(uid.to_owned())
-            .or_insert_with(status);
-        self.retrying.changed.notify_one();
+        let status = failure_status(key, uid.to_owned(), failure, 1, self.clock.now());
+        self.objects.report(uid, |record| {
+            record.retrying.get_or_insert(Box::new(Some(status)));
+        });
+        self.objects.changed.notify_one();
+    }
+
+    /// Updates the metrics of a machine.
+    pub(crate) fn record_position(&self, uid: &str, state: &State) {
+        let position = Box::new(Position::of(state));
+        self.objects
+            .report(uid, |record| record.position = Some(position));
     }
 
     /// Updates the list of retrying objects, and publishes an Event for the first failure in a row.
@@ -216,9 +201,10 @@ impl RunContext {
         progress: &Redacted<Progress>,
     ) {
         let is_troubled = matches!(**progress, Progress::Retrying(..) | Progress::Failed(_));
-        self.rollout.set_trouble(uid, is_troubled);
+        self.objects
+            .update(uid, |record| record.attempt.is_troubled = is_troubled);
         let Progress::Retrying(failure, attempts, cause) = &**progress else {
-            return self.retrying.remove(uid);
+            return self.end_retries(uid);
         };
         // An outage says nothing about the object, and would cause an Event for every one.
         if failure.fault.kind.is_outage() {
@@ -234,12 +220,8 @@ impl RunContext {
                 self.clock.now(),
             )
         });
-        let is_first = self
-            .retrying
-            .objects
-            .lock()
-            .insert(uid.clone(), status)
-            .is_none();
+        let before = (self.objects).report(uid, |record| record.retrying.replace(Box::new(status)));
+        let is_first = matches!(before, Some(None));
         // A machine reports the failure of a leaf as `StepFailed`.
         let is_step = self.machine.is_some()
             && failure.reaction == Reaction::Fail

@@ -4,7 +4,7 @@
 //! *inventory* is the stored list of a set's members.
 
 use std::collections::hash_map::RandomState;
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::hash::BuildHasher as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use configurator_core::fault::Fault;
 use configurator_core::graph::member::MemberKey;
+use configurator_core::lifecycle::SetFacts;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
@@ -27,6 +28,7 @@ use super::snapshot::ReadSource;
 use super::states::State;
 use super::stores::Stores;
 use super::watched_kinds::{WatchedKind, WatchedKinds};
+use crate::records::part::Part;
 use crate::records::seal::HostKey;
 use crate::resource::object_set::SetOwner;
 use crate::telemetry::metrics::{SetCounts, SetMetrics};
@@ -44,6 +46,7 @@ pub(crate) struct Sets {
     /// True if every event of a member object needs a run, even if no plan depends on it.
     reports_every_change: AtomicBool,
     state: Mutex<RegistryState>,
+    facts: Part<SetFacts>,
     /// Hashes the member keys of idle sets.
     hasher: RandomState,
     /// Signals a change of the kinds to watch.
@@ -55,12 +58,8 @@ struct RegistryState {
     /// The sets, by the owner's uid.
     sets: HashMap<String, Slot>,
     /// The owner's uid, by the id of the set.
-    owners: HashMap<String, String>,
+    owners: BTreeMap<String, String>,
     watched: WatchedKinds,
-    /// The uids of the owners that are being deleted with the propagation policy `Orphan`.
-    orphaning: HashSet<String>,
-    /// The uids of the owners for which an inspection has found no inventory. Only a run of this host can create one.
-    without_inventory: HashSet<String>,
 }
 
 struct Slot {
@@ -232,6 +231,7 @@ impl Sets {
             cache: None,
             reports_every_change: AtomicBool::new(reports_every_change),
             state: Mutex::default(),
+            facts: Part::detached(),
             hasher: RandomState::new(),
             kinds_changed: Notify::new(),
         }
@@ -246,8 +246,9 @@ impl Sets {
         self.reports_every_change.load(Ordering::SeqCst)
     }
 
-    /// Caches members and inventories, if there is a budget for them.
-    pub(crate) fn with_cache(mut self, budget: Option<Budget>) -> Self {
+    /// Keeps the facts about owners in a worker's records. Caches members and inventories, if there is a budget for them.
+    pub(crate) fn of_worker(mut self, budget: Option<Budget>, facts: Part<SetFacts>) -> Self {
+        self.facts = facts;
         self.cache = budget.map(MemberCache::new);
         self.take_over();
         self
@@ -275,32 +276,24 @@ impl Sets {
 
     /// Returns whether an owner has a set to inspect. Asks the API only once about an owner that has none.
     pub(super) async fn is_inspectable(&self, owner: &ObjectRef, uid: &str) -> Result<bool, Fault> {
-        if self.state().without_inventory.contains(uid) {
+        if self.facts.get(uid).lacks_inventory {
             return Ok(false);
         }
         let exists = self.is_loaded_and_free(uid) || self.has_inventory(owner, uid).await?;
         if !exists {
-            self.state().without_inventory.insert(uid.to_owned());
+            self.facts.update(uid, |facts| facts.lacks_inventory = true);
         }
         Ok(exists)
     }
 
-    /// Forgets that an owner has no inventory.
-    pub(crate) fn forget_absence(&self, uid: &str) {
-        self.state().without_inventory.remove(uid);
-    }
-
     /// Records whether the deletion of an owner keeps its members. The garbage collector soon removes the finalizer that says so.
     pub(crate) fn set_orphaning(&self, uid: &str, is_orphaning: bool) {
-        let orphaning = &mut self.state().orphaning;
-        match is_orphaning {
-            true => orphaning.insert(uid.to_owned()),
-            false => orphaning.remove(uid),
-        };
+        self.facts
+            .update(uid, |facts| facts.is_orphaning = is_orphaning);
     }
 
     pub(super) fn is_orphaning(&self, uid: &str) -> bool {
-        self.state().orphaning.contains(uid)
+        self.facts.get(uid).is_orphaning
     }
 
     /// Inspects the set of an owner. Returns `None` if the set is not in memory, or a run has it.
@@ -343,8 +336,9 @@ impl Sets {
     /// Takes the set of an owner into a run.
     pub(super) fn take(&self, owner: &ObjectRef, uid: &str) -> TakenSet {
         let inbox = Arc::<Inbox>::default();
+        self.facts
+            .update(uid, |facts| facts.lacks_inventory = false);
         let mut state = self.state();
-        state.without_inventory.remove(uid);
         let location = SetLocation::InRun(inbox.clone());
         let before = match state.sets.get_mut(uid) {
             Some(slot) => Some(std::mem::replace(&mut slot.set, location)),
@@ -482,24 +476,12 @@ impl Sets {
 
     /// Forgets the set of an owner. The host reloads the set when a run needs it.
     pub(crate) fn forget(&self, uid: &str) {
+        self.facts
+            .update(uid, |facts| facts.lacks_inventory = false);
         let mut state = self.state();
-        state.without_inventory.remove(uid);
-        if let Some(slot) = state.sets.remove(uid) {
-            self.release(&mut state, &slot);
-        }
-    }
-
-    /// Forgets the sets of owners that another host has taken over.
-    pub(crate) fn release_owners(&self, is_released: impl Fn(&str) -> bool) {
-        let mut state = self.state();
-        state.without_inventory.retain(|uid| !is_released(uid));
-        for (_, slot) in Vec::from_iter(state.sets.extract_if(|uid, _| is_released(uid))) {
-            self.release(&mut state, &slot);
-        }
-    }
-
-    /// Releases the metrics, the subscription and the watches of a removed set.
-    fn release(&self, state: &mut RegistryState, slot: &Slot) {
+        let Some(slot) = state.sets.remove(uid) else {
+            return;
+        };
         self.metrics.count(slot.counts.as_ref(), None);
         if let Some(id) = &slot.id {
             state.owners.remove(id);
@@ -507,6 +489,11 @@ impl Sets {
         if state.watched.replace(&slot.watched, &BTreeSet::new()) {
             self.kinds_changed.notify_one();
         }
+    }
+
+    /// Returns the uids of the owners whose sets are in memory.
+    pub(crate) fn loaded(&self) -> Vec<String> {
+        self.state().sets.keys().cloned().collect()
     }
 
     /// Waits until the kinds to watch change.
@@ -594,6 +581,7 @@ impl Sets {
                 }
             }
         }
+        owners.sort_unstable();
         owners
     }
 

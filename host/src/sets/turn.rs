@@ -186,6 +186,7 @@ impl<'a> Attempt<'a> {
             }
             loop {
                 tokio::select! {
+                    biased;
                     (outcomes, is_plan_due) = window.next() => {
                         if self.yields && window.has_just_started() {
                             // Let the new requests reach the server first.

@@ -4,7 +4,7 @@
 //!
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -70,7 +70,7 @@ pub(crate) struct MemberWatches {
     desired: HashSet<WatchedKind>,
     /// The groups and kinds that the host may not watch cluster-wide.
     cluster_wide_denied: HashSet<(String, String)>,
-    watches: HashMap<WatchedKind, KindWatch>,
+    watches: BTreeMap<WatchedKind, KindWatch>,
 }
 
 struct KindWatch {
@@ -108,7 +108,7 @@ impl MemberWatches {
             earlier: BTreeSet::new(),
             desired: HashSet::new(),
             cluster_wide_denied: HashSet::new(),
-            watches: HashMap::new(),
+            watches: BTreeMap::new(),
         }
     }
 

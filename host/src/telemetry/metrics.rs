@@ -34,6 +34,7 @@ use self::definitions::{Metric, SHORT_BUCKETS};
 use self::handlers::HandlerCollector;
 pub(crate) use self::handlers::HandlerMetrics;
 pub(crate) use self::lapses::Duty;
+pub(crate) use self::machines::Position;
 pub(crate) use self::problems::HostProblem;
 pub(crate) use self::series::Series;
 use self::series::{Exported, SeriesCollector};

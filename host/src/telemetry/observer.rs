@@ -54,6 +54,11 @@ pub trait RunObserver: Send + Sync + 'static {
 
     /// Runs once after each [`Notice::Loading`], when the load succeeds, fails or is canceled.
     fn on_load_end(&self, _configurator: &ObjectRef) {}
+
+    /// Runs with each report of a worker, so that tests can check what it remembers. `traces` lists the uid or the name of each object
+    /// that any of its tables has, with the name of the table.
+    #[doc(hidden)]
+    fn on_report(&self, _traces: &dyn Fn() -> Vec<(&'static str, String)>) {}
 }
 
 impl<T: RunObserver> RunObserver for Arc<T> {
@@ -96,6 +101,10 @@ impl<T: RunObserver> RunObserver for Arc<T> {
 
     fn on_load_end(&self, configurator: &ObjectRef) {
         T::on_load_end(self, configurator);
+    }
+
+    fn on_report(&self, traces: &dyn Fn() -> Vec<(&'static str, String)>) {
+        T::on_report(self, traces);
     }
 }
 

@@ -95,46 +95,25 @@ impl Worker {
         self.parts.tasks.spawn(TaskKind::Publisher, queueing);
     }
 
-    pub(super) fn forget(&mut self, key: ObjectRef, uid: String, permit: Option<&Arc<Permit>>) {
-        self.machines.take_memory(&key);
-        self.parts.context.series.machines().remove(&uid);
-        self.listing.forget(&uid);
-        if let Some(restores) = &self.parts.context.restores {
-            restores.marks.forget(&uid);
-        }
-        if self.holds.contains(&key) {
-            // The successor may have waited only for this cleanup.
-            self.listing.request_later(self.now());
-        }
-        self.parts.context.writes.fields.forget(&key);
-        // A successor with the same name may already have run.
-        if self.queue.known(&key).is_none_or(|(known, _)| known == uid) {
-            self.parts.context.cache.forget(&key);
-        }
-        self.runs.forget(&key);
-        self.inspections.forget(&key);
-        if let Some(sets) = &self.parts.context.sets {
-            sets.forget_absence(&uid);
-        }
-        if let Some(awaited) = self.watches.awaited() {
-            awaited.set_awaited(&key, Vec::new());
-        }
-        let ledger = self.parts.context.ledger.as_ref();
-        let records = Records::All(ledger.and_then(|ledger| ledger.end(&key, &uid)));
-        if let Some(finalizer) = &self.parts.context.finalizer {
-            finalizer.mark_for_release(&uid);
-        }
+    /// Queues the removal of an object's records. Without the `permit` of a run, takes one.
+    pub(super) fn clean_up(
+        &mut self,
+        key: &ObjectRef,
+        uid: &str,
+        records: Records,
+        permit: Option<&Arc<Permit>>,
+    ) {
         let permit = match permit {
             Some(permit) => Some(permit.clone()),
-            None => match ConfiguratorClaim::permit(self.parts.claim.as_ref(), &uid) {
+            None => match ConfiguratorClaim::permit(self.parts.claim.as_ref(), uid) {
                 Ok(permit) => permit.map(Arc::new),
                 // The next host to hold the shard finds the object in the records.
                 Err(ShardNotHeld) => return,
             },
         };
         let cleanup = Box::new(Cleanup {
-            key,
-            uid,
+            key: key.clone(),
+            uid: uid.to_owned(),
             records,
             permit,
         });

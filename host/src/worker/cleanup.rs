@@ -139,7 +139,9 @@ async fn execute(context: &RunContext, cleanup: Cleanup) -> Option<Leftover> {
         }
         let is_left = context.finalizer.as_ref()?.is_releasing(&uid);
         if removed.is_ok() {
-            context.retrying.remove(&uid);
+            context.end_retries(&uid);
+            // The release may have ended the object's record.
+            context.objects.changed.notify_one();
         }
         is_left.then(|| Leftover {
             key: key.clone(),

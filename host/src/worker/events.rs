@@ -19,6 +19,7 @@ use tokio::sync::{Notify, watch};
 
 use super::commands::command_stream;
 use super::handle::ModuleChange;
+use super::inspections::{InspectionEvent, Owner};
 use super::listing::Read;
 use super::related::RelatedChanges;
 use super::round_robin::RoundRobin;
@@ -86,13 +87,13 @@ pub(super) enum WorkerEvent<E> {
     /// A member in a store has changed.
     Drift(ObjectRef),
     /// The inspection of this object's set has ended, or is due again.
-    Inspection(ObjectRef, super::inspections::InspectionEvent),
+    Inspection(Owner, InspectionEvent),
     /// Objects that kept their finalizer need the worker again.
     Leftovers(Vec<Leftover>),
     /// Dependencies or the state of the read cache have changed.
     Cache,
-    /// The list of retrying objects has changed.
-    Retrying,
+    /// Another task has changed something that the report shows.
+    Records,
 }
 
 /// The notifications from the reconciler and the host.
@@ -192,6 +193,11 @@ impl Watches {
     pub(super) fn awaited(&mut self) -> Option<&mut AwaitedWatches> {
         self.awaited.as_deref_mut()
     }
+
+    /// Returns the machines that wait for an object.
+    pub(super) fn awaiting(&self) -> impl Iterator<Item = &ObjectRef> {
+        self.awaited.iter().flat_map(|awaited| awaited.machines())
+    }
 }
 
 impl Worker {
@@ -226,7 +232,7 @@ impl Worker {
         let retry = pin!(self.signals.retry.notified());
         let module_changes = pin!(self.signals.module_changes.next());
         let leftovers = pin!(self.cleaning.next());
-        let retrying = pin!(self.parts.context.retrying.changed.notified());
+        let records = pin!(self.parts.context.objects.changed.notified());
         let cache = pin!(self.parts.context.cache.changed());
         let slots = pin!(slots.next());
         let kinds = pin!(if_some(sets.map(Sets::kinds_changed)));
@@ -257,7 +263,7 @@ impl Worker {
             event = commands, if !is_draining => Some(event),
             leftovers = leftovers, if !is_draining || is_full => Some(WorkerEvent::Leftovers(leftovers)),
             event = event, if !is_full && head_start.is_none() => Some(event),
-            () = retrying => Some(WorkerEvent::Retrying),
+            () = records => Some(WorkerEvent::Records),
             () = deadline => None,
         };
         if matches!(event, Some(WorkerEvent::Member(_)))
@@ -290,7 +296,7 @@ impl Worker {
                 }
             }
             // A report follows every event.
-            WorkerEvent::Retrying => {}
+            WorkerEvent::Records => {}
             WorkerEvent::Cache => self.on_dependencies(),
             WorkerEvent::Shards => {
                 if let Some(claim) = self.parts.claim.clone() {

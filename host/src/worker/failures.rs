@@ -1,8 +1,9 @@
 //! The objects that have failed, and those whose finalizer is still in place.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
 use configurator_core::fault::{FaultKind, Reaction};
+use configurator_core::lifecycle::Occasion;
 use configurator_core::plan::Failure;
 use configurator_core::request::{ObjectRef, SinkName};
 
@@ -17,7 +18,6 @@ use crate::worker::leftovers::Leftover;
 pub(super) struct Failures {
     /// The objects that have failed permanently, oldest first.
     failed: VecDeque<FailureStatus>,
-    looping: BTreeSet<ObjectRef>,
     /// The last refusal message of each sink. Cleared when the sink's server becomes available again.
     refused: BTreeMap<SinkName, String>,
 }
@@ -32,23 +32,8 @@ impl Failures {
             .retain(|failed| failed.namespace != key.namespace || failed.name != key.name);
     }
 
-    pub(super) fn release(&mut self, is_released: impl Fn(&str) -> bool) {
-        self.failed.retain(|failed| !is_released(&failed.uid));
-    }
-
-    pub(super) fn looping(&self) -> Vec<ObjectRef> {
-        self.looping.iter().cloned().collect()
-    }
-
-    pub(super) fn is_looping(&self, key: &ObjectRef) -> bool {
-        self.looping.contains(key)
-    }
-
-    pub(super) fn set_looping(&mut self, key: ObjectRef, is_looping: bool) {
-        match is_looping {
-            true => self.looping.insert(key),
-            false => self.looping.remove(&key),
-        };
+    pub(super) fn remove(&mut self, uid: &str) {
+        self.failed.retain(|failed| failed.uid != uid);
     }
 
     pub(super) fn retain_refusals(&mut self, keeps: impl Fn(&SinkName) -> bool) {
@@ -87,7 +72,8 @@ impl Worker {
         } else {
             event
         });
-        context.retrying.remove(&uid);
+        context.end_retries(&uid);
+        self.leave_if_replaced(key, &uid);
         self.failures.clear(key);
         if configurator.retry.recovers
             && context.finalizer.is_some()
@@ -114,18 +100,14 @@ impl Worker {
         self.failures.failed.push_back(status);
     }
 
-    /// Gives up the failed cleanup of a deleted object, unless its name is in use again.
+    /// Gives up the failed cleanup of a deleted object, unless its name is in use again or its next round has begun.
     pub(super) fn on_released(&mut self, key: &ObjectRef, uid: &str) {
-        if self.queue.known(key).is_some() || self.queue.is_running(key) {
+        if self.queue.failed_cleanup(key) != Some(uid) {
             return;
         }
         tracing::warn!(configurator = %self.parts.configurator.key, object = %key, "no finalizer holds the deleted object; the host gives up its failed cleanup");
-        self.parts.context.writes.fields.forget(key);
-        if let Some(sets) = &self.parts.context.sets {
-            sets.forget(uid);
-        }
-        self.failures.clear(key);
         self.queue.dismiss(key);
+        self.leave(key, uid, Occasion::LostFinalizer, None);
     }
 
     /// Records that a server temporarily refused a run's request or did not respond. Schedules a probe unless the server requested a delay,
@@ -172,7 +154,7 @@ impl Worker {
             return;
         }
         if fault.is_some() {
-            return self.forget(key, uid, None);
+            return self.leave(&key, &uid, Occasion::Deletion, None);
         }
         let actions = self.queue.gone_unwatched(&key, uid, self.now());
         self.execute(actions);

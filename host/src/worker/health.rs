@@ -20,13 +20,23 @@ impl Worker {
     }
 
     fn note_symptom(&mut self, RunMember { key, uid, .. }: &RunMember, symptom: Option<Symptom>) {
-        let rollout = &self.parts.context.rollout;
-        // A set or a machine can fail in part while its run waits or ends without a failure.
-        let is_troubled = rollout.take_trouble(uid);
-        let symptom = symptom.or(is_troubled.then_some(Symptom::Retrying));
-        if symptom.is_none() {
-            rollout.forget_stable_failure(uid);
-        }
+        let symptom = self.parts.context.objects.open(uid, |record| {
+            // A set or a machine can fail in part while its run waits or ends without a failure.
+            let symptom = symptom.or(record.attempt.is_troubled.then_some(Symptom::Retrying));
+            record.stable_failure.take_if(|_| symptom.is_none());
+            symptom
+        });
         self.queue.note_health(key, uid, symptom);
+    }
+
+    /// Tells the runs how the objects of a new canary have failed on the stable module.
+    pub(super) fn record_stable_failures(&self) {
+        let records = self.records();
+        records.update_all(|_, record| record.stable_failure = None);
+        for (uid, symptom) in self.queue.stable_failures() {
+            records.open(&uid, |record| {
+                record.stable_failure = Some(Box::new(symptom))
+            });
+        }
     }
 }

@@ -8,6 +8,7 @@ use configurator_core::content::ContentDigest;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::handler::WatchEvent;
+use configurator_core::lifecycle::Occasion;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore::{self, Claim, Keeps, Verdict};
 use configurator_core::run::RunMember;
@@ -26,14 +27,14 @@ pub(super) struct Holds {
     held: BTreeMap<ObjectRef, Hold>,
     /// The uids of the objects of other shards that may run.
     cleared: HashMap<ObjectRef, String>,
-    /// The held objects that the listing in progress has not shown yet.
-    unlisted: BTreeSet<ObjectRef>,
 }
 
 struct Hold {
     uid: String,
     /// The report, or `None` if another host makes it or the records are unavailable.
     status: Option<FailureStatus>,
+    /// False until the listing in progress shows the object.
+    is_listed: bool,
 }
 
 impl Holds {
@@ -42,34 +43,36 @@ impl Holds {
     }
 
     pub(super) fn begin_listing(&mut self, scope: &str) {
-        let in_scope = |key: &&ObjectRef| scope.is_empty() || key.namespace == scope;
-        self.cleared.retain(|key, _| !in_scope(&key));
-        self.unlisted
-            .extend(self.held.keys().filter(in_scope).cloned());
+        self.cleared.retain(|key, _| !is_in(scope, key));
+        for (key, hold) in &mut self.held {
+            hold.is_listed &= !is_in(scope, key);
+        }
     }
 
     pub(super) fn end_listing(&mut self, scope: &str) {
-        for key in self
-            .unlisted
-            .extract_if(.., |key| scope.is_empty() || key.namespace == scope)
-        {
-            self.held.remove(&key);
-        }
+        self.held
+            .retain(|key, hold| hold.is_listed || !is_in(scope, key));
     }
 
     /// Holds an object without a report, until its records can be read.
     pub(super) fn hold_undecided(&mut self, object: &LazyObject) {
-        self.unlisted.remove(&object.key());
-        self.held.entry(object.key()).or_insert_with(|| Hold {
+        let hold = self.held.entry(object.key()).or_insert_with(|| Hold {
             uid: object.uid().to_owned(),
             status: None,
+            is_listed: true,
         });
+        hold.is_listed = true;
     }
 
     pub(super) fn on_deleted(&mut self, key: &ObjectRef) {
         self.cleared.remove(key);
         self.held.remove(key);
     }
+}
+
+/// Returns whether the watch of a namespace, or of all if `scope` is empty, shows the object.
+fn is_in(scope: &str, key: &ObjectRef) -> bool {
+    scope.is_empty() || key.namespace == scope
 }
 
 impl Worker {
@@ -134,14 +137,9 @@ impl Worker {
     pub(super) fn hold(&mut self, object: &LazyObject) -> bool {
         let (key, uid, now) = (object.key(), object.uid().to_owned(), self.now());
         // The watch has missed the replacement, which must not count as a deletion.
-        if let Some(known) = self.queue.known(&key).map(|(known, _)| known.to_owned()) {
-            if let Some(sets) = &self.parts.context.sets {
-                sets.forget(&known);
-            }
-            let actions = self.queue.release_objects(|uid| uid == known, now);
-            self.execute(actions);
+        if let Some(known) = self.uid_of(&key).map(str::to_owned) {
+            self.release(Occasion::Restore, |uid| uid == known);
         }
-        self.holds.unlisted.remove(&key);
         let message = match object.is_deleting() {
             true => "the object was restored from a backup, so its deletion waits; run `configurator restore` to clean up, or remove its finalizer to keep what it created".to_owned(),
             false => format!(
@@ -168,7 +166,12 @@ impl Worker {
                 time: now.to_string(),
             });
         }
-        self.holds.held.insert(key, Hold { uid, status });
+        let hold = Hold {
+            uid,
+            status,
+            is_listed: true,
+        };
+        self.holds.held.insert(key, hold);
         let signs = self
             .parts
             .context
@@ -214,14 +217,18 @@ impl Worker {
         statuses.filter(|status| self.is_responsible_for(&status.uid))
     }
 
-    /// Removes the objects that only seem deleted, because a restore has changed their uids.
-    pub(super) fn spare_restored(&self, deleted: &mut Vec<(ObjectRef, String)>) {
+    /// Removes the objects that only seem deleted, because a restore has changed their uids, and ends their records.
+    pub(super) fn spare_restored(&mut self, deleted: &mut Vec<(ObjectRef, String)>) {
         let carried = self.parts.context.origins.collect(|uid, record| {
             (record.previous.uid != uid)
                 .then(|| (record.object.clone(), record.previous.uid.clone()))
         });
-        deleted.retain(|object| {
-            !self.holds.contains(&object.0) && !carried.contains(&Some(object.clone()))
+        let restored = deleted.extract_if(.., |object| {
+            self.holds.contains(&object.0) || carried.contains(&Some(object.clone()))
         });
+        let restored = BTreeSet::from_iter(restored.map(|(_, uid)| uid));
+        if !restored.is_empty() {
+            self.release(Occasion::Restore, |uid| restored.contains(uid));
+        }
     }
 }

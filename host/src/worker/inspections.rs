@@ -2,7 +2,7 @@
 //!
 //! An inspection is not a run: it calls no handler, and counts as no attempt. It never overlaps with a run of its owner.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use configurator_core::request::ObjectRef;
@@ -13,6 +13,7 @@ use futures::future::{BoxFuture, Shared};
 use futures::stream::FuturesUnordered;
 
 use super::Worker;
+use crate::run::object_records::Inspection;
 use crate::sets::Unattended;
 use crate::shards::{ConfiguratorClaim, Permit};
 use crate::tasks::{TaskKind, if_some};
@@ -24,14 +25,16 @@ const RETRY_DELAY: Duration = Duration::from_secs(30);
 
 #[derive(Default)]
 pub(super) struct Inspections {
-    /// The owners whose last run has left their set alone.
-    unattended: HashMap<ObjectRef, (RunMember, Unattended)>,
-    due: BTreeSet<ObjectRef>,
-    /// The owners that wait for the [`RETRY_DELAY`].
-    delayed: BTreeSet<ObjectRef>,
-    active: HashMap<ObjectRef, Shared<BoxFuture<'static, InspectionEvent>>>,
-    pub(super) events: FuturesUnordered<BoxFuture<'static, (ObjectRef, InspectionEvent)>>,
+    /// The uids of the owners that wait for a turn.
+    due: BTreeSet<String>,
+    /// At most [`MAX_ACTIVE`] inspections in progress, each with the name of its owner.
+    active: Vec<(ObjectRef, Task)>,
+    pub(super) events: FuturesUnordered<BoxFuture<'static, (Owner, InspectionEvent)>>,
 }
+
+type Task = Shared<BoxFuture<'static, InspectionEvent>>;
+/// The name and the uid of an owner.
+pub(super) type Owner = (ObjectRef, String);
 
 #[derive(Clone, Copy)]
 pub(super) enum InspectionEvent {
@@ -40,32 +43,30 @@ pub(super) enum InspectionEvent {
 }
 
 impl Inspections {
+    fn active(&self, key: &ObjectRef) -> Option<&Task> {
+        let found = self.active.iter().find(|(owner, _)| owner == key);
+        found.map(|(_, task)| task)
+    }
+}
+
+impl Worker {
     /// Returns a run that starts when the inspection of its object has ended.
-    pub(super) fn before<T: 'static>(
-        &mut self,
+    pub(super) fn after_inspection<T: 'static>(
+        &self,
         members: &[RunMember],
         run: BoxFuture<'static, T>,
     ) -> BoxFuture<'static, T> {
-        let [owner] = members else { return run };
-        self.forget(&owner.key);
-        match self.active.get(&owner.key) {
+        let ([owner], Some(_)) = (members, &self.parts.context.sets) else {
+            return run;
+        };
+        self.records()
+            .update(&owner.uid, |record| record.inspection = None);
+        match self.inspections.active(&owner.key) {
             Some(inspection) => inspection.clone().then(|_| run).boxed(),
             None => run,
         }
     }
 
-    /// Forgets the owners that another host has taken over.
-    pub(super) fn release(&mut self, is_released: impl Fn(&str) -> bool) {
-        self.unattended
-            .retain(|_, (owner, _)| !is_released(&owner.uid));
-    }
-
-    pub(super) fn forget(&mut self, key: &ObjectRef) {
-        self.unattended.remove(key);
-    }
-}
-
-impl Worker {
     /// Records whether the run that ends leaves its object's set to inspections.
     pub(super) fn note_unattended(&mut self, owner: &RunMember, end: &RunEnd, runs_again: bool) {
         let Some(sets) = &self.parts.context.sets else {
@@ -78,79 +79,88 @@ impl Worker {
             _ if !runs_again && sets.is_outdated(&owner.uid) == Some(true) => Unattended::NoSet,
             RunEnd::Finished(_) => return,
         };
-        self.inspections
-            .unattended
-            .insert(owner.key.clone(), (owner.clone(), why));
+        let inspection = Box::new(Inspection {
+            owner: owner.clone(),
+            why,
+            is_delayed: false,
+        });
+        self.records()
+            .update(&owner.uid, |record| record.inspection = Some(inspection));
     }
 
     /// Inspects the set of this object, if it is unattended and its status may be outdated.
     pub(super) fn request_inspection(&mut self, key: &ObjectRef) {
-        let inspections = &mut self.inspections;
-        if inspections.unattended.contains_key(key)
-            && !inspections.active.contains_key(key)
-            && !inspections.delayed.contains(key)
+        if let (Some(uid), Some(_)) = (self.uid_of(key), &self.parts.context.sets)
+            && self.inspections.active(key).is_none()
+            && self.change_inspection(uid, |inspection| inspection.is_delayed) == Some(false)
         {
-            inspections.due.insert(key.clone());
+            self.inspections.due.insert(uid.to_owned());
         }
         self.start_inspections();
     }
 
-    pub(super) fn on_inspection(&mut self, key: ObjectRef, event: InspectionEvent) {
+    pub(super) fn on_inspection(&mut self, (key, uid): Owner, event: InspectionEvent) {
         let InspectionEvent::Ended { needs_retry } = event else {
-            self.inspections.delayed.remove(&key);
+            self.change_inspection(&uid, |inspection| inspection.is_delayed = false);
             return self.request_inspection(&key);
         };
-        self.inspections.active.remove(&key);
+        self.inspections.active.retain(|(owner, _)| *owner != key);
+        self.give_back(&key, &uid, None);
         let context = self.parts.context.clone();
-        let owner = self
-            .inspections
-            .unattended
-            .get(&key)
-            .map(|(owner, _)| &owner.uid);
         if needs_retry {
-            self.inspections.delayed.insert(key.clone());
+            self.change_inspection(&uid, |inspection| inspection.is_delayed = true);
             self.inspections.events.push(Box::pin(async move {
                 context.clock.sleep(RETRY_DELAY).await;
-                (key, InspectionEvent::RetryDue)
+                ((key, uid), InspectionEvent::RetryDue)
             }));
-        } else if owner
-            .zip(context.sets.as_ref())
-            .is_some_and(|(uid, sets)| sets.is_loaded_and_free(uid))
-        {
+        } else if (context.sets.as_ref()).is_some_and(|sets| sets.is_loaded_and_free(&uid)) {
             // A member may have changed meanwhile.
-            self.inspections.due.insert(key);
+            self.inspections.due.insert(uid);
         }
         self.start_inspections();
+    }
+
+    /// Reads or changes the inspection of an owner, if its set is unattended.
+    fn change_inspection<R>(
+        &self,
+        uid: &str,
+        change: impl FnOnce(&mut Inspection) -> R,
+    ) -> Option<R> {
+        self.records()
+            .update(uid, |record| record.inspection.as_deref_mut().map(change))?
     }
 
     fn start_inspections(&mut self) {
         while self.inspections.active.len() < MAX_ACTIVE
             && !self.stop.is_cancelled()
-            && let Some(key) = self.inspections.due.pop_first()
+            && let Some(uid) = self.inspections.due.pop_first()
         {
-            if let Some(inspection) = self.spawn_inspection(&key) {
-                let inspection = inspection.shared();
-                self.inspections
-                    .active
-                    .insert(key.clone(), inspection.clone());
-                self.inspections
-                    .events
-                    .push(inspection.map(|event| (key, event)).boxed());
+            if let Some(inspection) = self.change_inspection(&uid, |inspection| inspection.clone())
+                && let key = inspection.owner.key.clone()
+                && let Some(task) = self.spawn_inspection(inspection)
+            {
+                let task = task.shared();
+                self.inspections.active.push((key.clone(), task.clone()));
+                let event = task.map(|event| ((key, uid), event));
+                self.inspections.events.push(event.boxed());
             }
         }
     }
 
-    fn spawn_inspection(&self, key: &ObjectRef) -> Option<BoxFuture<'static, InspectionEvent>> {
-        let (owner, why) = self.inspections.unattended.get(key)?.clone();
+    fn spawn_inspection(
+        &self,
+        Inspection { owner, why, .. }: Inspection,
+    ) -> Option<BoxFuture<'static, InspectionEvent>> {
         let (context, stop) = (self.parts.context.clone(), self.stop.clone());
         if context.sets.as_ref()?.is_outdated(&owner.uid) == Some(false)
-            || self.queue.known(key)?.0 != owner.uid
+            || self.uid_of(&owner.key)? != owner.uid
         {
             return None;
         }
         let permit = ConfiguratorClaim::permit(self.parts.claim.as_ref(), &owner.uid).ok()?;
+        self.take_handle(&owner);
         let (key, start) = (
-            key.clone(),
+            owner.key.clone(),
             self.run_start(vec![owner], Chain::Phases, Attempts::default()),
         );
         let task = self.parts.tasks.spawn(TaskKind::Run, async move {

@@ -11,6 +11,7 @@ use std::time::Duration;
 use configurator_core::backoff::jittered;
 use configurator_core::configurator::Configurator;
 use configurator_core::fault::Fault;
+use configurator_core::lifecycle::LedgerEntry;
 use configurator_core::request::{ObjectRef, SinkName};
 use configurator_core::restore::{self, Verdict};
 use configurator_core::time::Timestamp;
@@ -35,6 +36,9 @@ const READ_TIMEOUT: Duration = Duration::from_secs(60);
 /// The keys and uids of objects.
 type Objects = Vec<(ObjectRef, String)>;
 
+/// The key and the uid of an object that a host has handled, and its entry if the ledger has one.
+type Recorded = (ObjectRef, String, Option<LedgerEntry>);
+
 /// The progress of the listings of the watched objects.
 #[derive(Default)]
 pub(super) struct Listing {
@@ -56,7 +60,7 @@ pub(super) enum Read {
     Recorded {
         scope: Option<String>,
         failures: u64,
-        result: Result<Objects, Fault>,
+        result: Result<Vec<Recorded>, Fault>,
     },
     /// The objects that a listing omitted although they exist. `recorded` holds the previously handled objects that it omitted.
     Existing {
@@ -139,7 +143,7 @@ impl Listing {
     }
 
     /// Keeps the listing in progress from finding a deletion that has just ended.
-    pub(super) fn forget(&mut self, uid: &str) {
+    pub(super) fn on_cleaned(&mut self, uid: &str) {
         self.recorded.retain(|(_, recorded)| recorded != uid);
         if self.is_reading() {
             self.forgotten.insert(uid.to_owned());
@@ -303,7 +307,7 @@ impl Worker {
             }
             Event::InitDone => return self.confirm_absence(scope.to_owned()),
             Event::Delete(object) => {
-                if let Some(inbox) = self.machines.inbox(&object.key()) {
+                if let Some(inbox) = self.inbox_at(&object.key()) {
                     inbox.put(InboxEvent::Deleted);
                 }
                 if self.follow_finalizer(&object, true)
@@ -350,16 +354,9 @@ impl Worker {
                 result,
             } => match result {
                 Ok(mut recorded) => {
-                    // Undo what the read has told the ledger about objects that have left meanwhile.
-                    if let Some(ledger) = &self.parts.context.ledger
-                        && !forgotten.is_empty()
-                    {
-                        let known = self.queue.uids();
-                        ledger
-                            .release_objects(|uid| forgotten.contains(uid) && !known.contains(uid));
-                    }
-                    recorded.retain(|(_, uid)| !forgotten.contains(uid));
-                    (self.listing.recorded, self.listing.ledger_error) = (recorded, None);
+                    recorded.retain(|(_, uid, _)| !forgotten.contains(uid));
+                    (self.listing.recorded, self.listing.ledger_error) =
+                        (self.adopt(recorded), None);
                     match scope {
                         Some(scope) => self.confirm_absence(scope),
                         None => self.watch_objects(),
@@ -404,6 +401,18 @@ impl Worker {
         }
     }
 
+    /// Remembers the entries of the ledger that this host is responsible for, and returns all objects once.
+    fn adopt(&self, recorded: Vec<Recorded>) -> Objects {
+        let mut seen = BTreeSet::new();
+        let objects = recorded.into_iter().filter_map(|(key, uid, entry)| {
+            if entry.is_some() && self.is_responsible_for(&uid) {
+                self.records().open(&uid, |record| record.ledger = entry);
+            }
+            seen.insert(uid.clone()).then_some((key, uid))
+        });
+        objects.collect()
+    }
+
     /// Starts to read the previously handled objects, which may since have been deleted or deselected. The worker retries until the read
     /// succeeds, because it cannot detect missing objects without this list.
     fn read_recorded(&mut self, scope: Option<String>, failures: u64) {
@@ -434,20 +443,20 @@ impl Worker {
                 {
                     ticks.load(context.clock.now()).await?;
                 }
-                if let Some(sets) = &context.sets
-                    && configurator.has_namespace_sets()
-                {
-                    let mut owners = sets.namespace_owners(&configurator.uid).await?;
-                    if let Some(ledger) = &context.ledger {
-                        owners.extend(ledger.read().await?);
+                let holders = match (&context.sets, &context.ledger, &context.finalizer) {
+                    (Some(sets), ..) if configurator.has_namespace_sets() => {
+                        Vec::from_iter(sets.namespace_owners(&configurator.uid).await?)
                     }
-                    return Ok(Vec::from_iter(owners));
+                    (_, None, Some(finalizer)) => finalizer.list_holders().await?,
+                    _ => Vec::new(),
+                };
+                let mut recorded =
+                    Vec::from_iter(holders.into_iter().map(|(key, uid)| (key, uid, None)));
+                if let Some(ledger) = &context.ledger {
+                    let entries = ledger.scan().await?.into_iter();
+                    recorded.extend(entries.map(|(key, uid, entry)| (key, uid, Some(entry))));
                 }
-                match (&context.ledger, &context.finalizer) {
-                    (Some(ledger), _) => ledger.read().await,
-                    (None, Some(finalizer)) => finalizer.list_holders().await,
-                    (None, None) => Ok(Vec::new()),
-                }
+                Ok(recorded)
             };
             let result = heartbeat.step(read).await;
             Read::Recorded {
@@ -618,7 +627,7 @@ mod tests {
             recorded: vec![object("a"), object("b")],
             ..Listing::default()
         };
-        listing.forget("uid-a");
+        listing.on_cleaned("uid-a");
         assert_eq!(listing.recorded, [object("b")]);
     }
 }

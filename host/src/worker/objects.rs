@@ -1,5 +1,6 @@
 //! Turns watch events of the watched objects into work for the queue.
 
+use configurator_core::lifecycle::Occasion;
 use configurator_core::queue::{Action, ObjectObservation};
 use configurator_core::time::Timestamp;
 use futures::StreamExt as _;
@@ -10,8 +11,10 @@ use kube::runtime::watcher::Event;
 
 use super::related::RelatedChanges;
 use super::{ObjectStream, RelatedStream, Worker};
+use crate::cache::own_writes::OwnFields;
 use crate::deletion::finalizer::finalizer_name;
 use crate::machine::inbox::InboxEvent;
+use crate::records::identity::Marks;
 use crate::run::driver::PausedWork;
 use crate::shards::ConfiguratorClaim;
 use crate::watching::informers::{Sharing, Subject, Watch};
@@ -53,7 +56,9 @@ impl Worker {
         let held = claim.held();
         let before = std::mem::replace(&mut self.held_shards, held.clone());
         if before.difference(&held).next().is_some() {
-            self.release_objects(|uid| !held.contains(&claim.shard_of(uid)));
+            let is_released = |uid: &str| !held.contains(&claim.shard_of(uid));
+            self.commands.release(is_released);
+            self.release(Occasion::HandOver, is_released);
         }
         if held.is_empty() {
             self.watches.stop_objects();
@@ -65,43 +70,6 @@ impl Worker {
             // The worker keeps nothing about another host's objects, so it must list again after gaining a shard.
             self.list();
         }
-    }
-
-    /// Forgets the objects with matching uids, which belong to another host now.
-    pub(super) fn release_objects(&mut self, is_released: impl Fn(&str) -> bool + Copy) {
-        if let Some(ledger) = &self.parts.context.ledger {
-            ledger.release_objects(is_released);
-        }
-        if let Some(finalizer) = &self.parts.context.finalizer {
-            finalizer.forget_objects(is_released);
-        }
-        if let Some(sets) = &self.parts.context.sets {
-            sets.release_owners(is_released);
-        }
-        if let Some(restores) = &self.parts.context.restores {
-            restores.marks.release_objects(is_released);
-        }
-        self.inspections.release(is_released);
-        self.failures.release(is_released);
-        self.commands.release(is_released);
-        self.parts
-            .context
-            .series
-            .machines()
-            .retain(|uid| !is_released(uid));
-        let now = self.now();
-        let actions = self.queue.release_objects(is_released, now);
-        self.parts.context.retrying.retain(|uid| !is_released(uid));
-        self.parts
-            .context
-            .writes
-            .fields
-            .retain(|key| self.queue.known(key).is_some());
-        self.parts
-            .context
-            .cache
-            .retain(|key| self.queue.known(key).is_some());
-        self.execute(actions);
     }
 
     /// Returns whether the object is in a namespace that the Configurator excludes or does not select.
@@ -252,11 +220,7 @@ impl Worker {
         }
         let finalizer = finalizer_name(&self.parts.configurator.key);
         let context = &self.parts.context;
-        if let Some(restores) = &context.restores {
-            restores
-                .marks
-                .observe(object.uid(), object.annotation(&restores.marks.annotation));
-        }
+        self.record_observation(&object);
         if let Some(record) = context.origins.get(object.uid()) {
             // An appearance would be a new cause for HTTP requests.
             appeared_at = None;
@@ -271,23 +235,13 @@ impl Worker {
             Some(tracker) => tracker.record_missing(object.uid()),
             None => {}
         }
-        if let Some(sets) = &context.sets
-            && object.is_deleting()
-            && object.has_finalizer(crate::watching::watched::ORPHAN)
-        {
-            sets.set_orphaning(object.uid(), true);
-        }
-        context.writes.fields.observe(&object.key(), &object);
         context.writes.loops.on_event(&object, false);
         let ticks = self.past_ticks(&object, appeared_at.is_some());
         let is_canceled = object.is_cancelled();
         match object.observe(&self.parts.configurator, &finalizer) {
             Ok(observed) => {
                 let now = self.now();
-                if observed.deleting_since.is_some() {
-                    self.reporting.mark_deleting(&observed.key, &observed.uid);
-                }
-                if let Some(inbox) = self.machines.inbox(&observed.key) {
+                if let Some(inbox) = self.inbox_at(&observed.key) {
                     let known = self.queue.known(&observed.key);
                     if observed.deleting_since.is_some() {
                         inbox.put(InboxEvent::Deleted);
@@ -299,12 +253,37 @@ impl Worker {
                     appeared_at,
                     ..observed
                 };
-                self.queue.observe_with(observed, ticks, now)
+                let failed = (self.queue.failed_cleanup(&observed.key))
+                    .map(|uid| (observed.key.clone(), uid.to_owned()));
+                let actions = self.queue.observe_with(observed, ticks, now);
+                if let Some((key, uid)) = failed {
+                    self.leave_if_replaced(&key, &uid);
+                }
+                actions
             }
             Err(error) => {
                 tracing::warn!(configurator = %self.parts.configurator.key, %error, "the host skips an object");
                 Vec::new()
             }
         }
+    }
+
+    /// Updates the record of an object that this host handles.
+    fn record_observation(&self, object: &LazyObject) {
+        let context = &self.parts.context;
+        let mark = (context.restores.as_ref())
+            .and_then(|restores| Marks::digest(object.annotation(&restores.marks.annotation)));
+        let is_orphaning = context.sets.is_some()
+            && object.is_deleting()
+            && object.has_finalizer(crate::watching::watched::ORPHAN);
+        let paths = context.writes.managers.paths_in(object);
+        context.objects.open(object.uid(), |record| {
+            record.handles.renew();
+            record.mark = mark;
+            record.set.is_orphaning |= is_orphaning;
+            if let Some(version) = object.version() {
+                OwnFields::observe(&mut record.own_fields, paths, version);
+            }
+        });
     }
 }

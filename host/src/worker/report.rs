@@ -2,7 +2,6 @@
 //!
 //! An object has *settled* when it no longer delays the host's readiness. A *sink* is the part of the host that executes requests.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use configurator_core::queue::{CanaryObjects, DelayedObject};
@@ -27,8 +26,6 @@ pub(super) struct Reporting {
     is_changed: bool,
     is_bootstrapped: bool,
     has_reported_settled: bool,
-    /// The uids of the objects that wait for their cleanup. Each report drops those that are gone.
-    deleting: BTreeMap<ObjectRef, String>,
 }
 
 impl Reporting {
@@ -41,10 +38,6 @@ impl Reporting {
 
     pub(super) fn mark_changed(&mut self) {
         self.is_changed = true;
-    }
-
-    pub(super) fn mark_deleting(&mut self, key: &ObjectRef, uid: &str) {
-        self.deleting.insert(key.clone(), uid.to_owned());
     }
 
     pub(super) fn next_deadline(&self) -> Option<Timestamp> {
@@ -122,16 +115,14 @@ impl Worker {
             _ => self.queue.delayed(MAX_LISTED),
         };
         let looping = self.looping();
-        self.reporting
-            .deleting
-            .retain(|key, uid| self.queue.known(key).is_some_and(|(known, _)| known == uid));
+        self.parts.context.observer.on_report(&|| self.traces());
         let report = WorkerReport {
             canary: self.canary(is_idle),
             canary_health: self.queue.canary_health(),
             is_listed: self.listing.is_listed() || is_idle,
             is_bootstrapped: self.reporting.is_bootstrapped || is_idle,
             counts,
-            has_deletions: !self.reporting.deleting.is_empty(),
+            has_deletions: self.queue.has_deletions(),
             delayed: delayed.into_iter().map(delay_status).collect(),
             is_settled: self.listing.is_settled() && (self.queue.is_settled() || is_idle),
             has_stalled_poll: self.queue.has_stalled_poll(),
@@ -141,7 +132,7 @@ impl Worker {
                 .take(MAX_LISTED)
                 .cloned()
                 .collect(),
-            retrying: self.parts.context.retrying.list(MAX_LISTED, |object| {
+            retrying: self.parts.context.retrying(MAX_LISTED, |object| {
                 self.failures
                     .failed()
                     .all(|failed| failed.uid != object.uid)

@@ -3,12 +3,13 @@
 //! A *turn* is one period in which the host executes a machine's actions, until the machine has to wait or is done. An *entry* is one
 //! invocation of a handler by a machine, including all attempts.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::handler::WatchEvent;
+use configurator_core::lifecycle::Occasion;
 use configurator_core::queue::{Action, RunCause, Ticket};
 use configurator_core::request::ObjectRef;
 use configurator_core::retry::Attempts;
@@ -21,6 +22,7 @@ use futures::stream::FuturesUnordered;
 use tokio::sync::oneshot;
 
 use super::{EndedRun, Worker};
+use crate::cache::own_writes::OwnFields;
 use crate::machine::inbox::InboxEvent;
 use crate::run::driver::{PausedWork, RunReport, drive};
 use crate::run::slots::{Slot, SlotEvent, SlotMailbox};
@@ -32,12 +34,17 @@ use crate::tasks::TaskKind;
 #[derive(Default)]
 pub(super) struct Runs {
     active: ActiveRuns,
-    members: HashMap<Ticket, Vec<RunMember>>,
+    running: BTreeMap<Ticket, Running>,
     slot_events: Arc<SlotMailbox>,
     /// Runs that wait for a slot after they have lent theirs.
-    reclaiming: HashMap<Ticket, oneshot::Sender<()>>,
-    /// The objects whose members changed during their current run.
-    members_changed: BTreeSet<ObjectRef>,
+    reclaiming: BTreeMap<Ticket, oneshot::Sender<()>>,
+}
+
+#[derive(Default)]
+struct Running {
+    members: Vec<RunMember>,
+    /// True if the members of the object's set have changed during the run.
+    has_set_changed: bool,
 }
 
 type ActiveRuns = FuturesUnordered<BoxFuture<'static, EndedRun>>;
@@ -52,10 +59,6 @@ impl Runs {
     pub(super) fn drain(&mut self) {
         self.reclaiming.clear();
     }
-
-    pub(super) fn forget(&mut self, key: &ObjectRef) {
-        self.members_changed.remove(key);
-    }
 }
 
 impl Worker {
@@ -66,32 +69,20 @@ impl Worker {
             permit,
         } = ended;
         let now = self.now();
-        let members = self.runs.members.remove(&ticket).unwrap_or_default();
+        let Running {
+            members,
+            has_set_changed,
+        } = self.runs.running.remove(&ticket).unwrap_or_default();
         // The host can abort a run while the run waits for a slot.
         self.runs.reclaiming.remove(&ticket);
-        let keys: Vec<ObjectRef> = members.iter().map(|member| member.key.clone()).collect();
-        let released: BTreeSet<String> = members
-            .iter()
-            .filter(|member| !self.is_responsible_for(&member.uid))
-            .map(|member| member.uid.clone())
-            .collect();
-        // A turn can outlast its object.
-        if let (Some(_), [member]) = (&self.parts.context.machine, &members[..])
-            && self
-                .queue
-                .known(&member.key)
-                .is_none_or(|(uid, _)| uid != member.uid)
-        {
-            self.parts.context.series.machines().remove(&member.uid);
-        }
         let mut outcome = match report {
-            None => aborted_outcome(members),
+            None => aborted_outcome(members.clone()),
             Some(report) => {
                 // After a machine's turn, keep its awaited objects and its in-memory state.
-                if let Some((awaited, key)) = self.watches.awaited().zip(keys.first()) {
-                    awaited.set_awaited(key, report.awaited);
+                if let Some((awaited, member)) = self.watches.awaited().zip(members.first()) {
+                    awaited.set_awaited(&member.key, report.awaited);
                     if let Some(memory) = report.memory {
-                        self.machines.keep_memory(key, memory);
+                        self.keep_memory(&member.uid, memory);
                     }
                 }
                 if let RunEnd::Finished(Finish::Restart { failure, .. })
@@ -104,42 +95,53 @@ impl Worker {
         };
         if let (RunEnd::Paused(Pause::Members { .. }), [owner]) =
             (&outcome.end, &outcome.members[..])
-            && self.parts.context.retrying.contains(&owner.uid)
+            && self.parts.context.is_retrying(&owner.uid)
         {
             self.queue.retry_members_later(&owner.key, now);
         }
-        for key in &keys {
-            outcome.has_written |= self.parts.context.writes.fields.take_forced(key);
+        if let [owner] = &outcome.members[..] {
+            self.note_unattended(owner, &outcome.end, has_set_changed);
+        }
+        self.note_health(&outcome);
+        for RunMember { key, uid, .. } in &members {
+            let attempt = self
+                .records()
+                .update(uid, |record| std::mem::take(&mut record.attempt));
+            outcome.has_written |= attempt.is_some_and(|attempt| attempt.has_forced);
             if let Some(repeats) = self.parts.context.writes.loops.end(key) {
                 self.queue.on_repeats(key, repeats);
             }
+            self.give_back(key, uid, permit.as_ref());
         }
-        if let [owner] = &outcome.members[..] {
-            let runs_again = self.runs.members_changed.contains(&owner.key);
-            self.note_unattended(owner, &outcome.end, runs_again);
-        }
-        self.note_health(&outcome);
         let actions = self.queue.end(ticket, outcome, now);
         self.execute_with_permit(actions, permit.as_ref());
         drop(permit);
-        // The run has kept recording since the hand-over began, and no later run on this host would correct that.
-        if !released.is_empty() {
-            self.release_objects(|uid| released.contains(uid));
+        for member in &members {
+            self.requeue_if_events_pending(member);
         }
-        self.requeue_if_events_pending(&keys);
-        for key in &keys {
+        for RunMember { key, .. } in &members {
             self.restore_own_fields(key);
-            if self.runs.members_changed.remove(key) {
+            if has_set_changed {
                 self.on_members(key.clone());
             }
             self.request_inspection(key);
         }
     }
 
+    /// Returns the uid of the object for which a run with this name is in progress.
+    pub(super) fn running_uid(&self, key: &ObjectRef) -> Option<&str> {
+        let running = self.runs.running.get(&self.queue.running(key)?)?;
+        let member = running.members.iter().find(|member| member.key == *key)?;
+        Some(&member.uid)
+    }
+
     /// Starts a run if another client has removed a field that the Configurator wrote to the object.
     pub(super) fn restore_own_fields(&mut self, key: &ObjectRef) {
         if !self.queue.is_running(key)
-            && self.parts.context.writes.fields.take_removal(key)
+            && let Some(uid) = self.uid_of(key)
+            && self.records().update(uid, |record| {
+                OwnFields::take_removal(&mut record.own_fields)
+            }) == Some(true)
             && self
                 .parts
                 .configurator
@@ -161,7 +163,10 @@ impl Worker {
                 self.queue.note_dependency(&key, changed);
             }
             if self.queue.known(&key).is_none() {
-                self.parts.context.cache.forget(&key);
+                // A declarative request may have outlasted its object. A cleanup in progress still needs its reads.
+                if !self.queue.is_running(&key) {
+                    self.parts.context.cache.forget(&key);
+                }
             } else if self.parts.context.machine.is_some() {
                 self.queue.note_cause(&key, RunCause::Dependency(read));
                 self.wake_machine(&key, InboxEvent::Dependency);
@@ -182,8 +187,9 @@ impl Worker {
 
     /// Handles a change to the members of the object's set.
     pub(super) fn on_members(&mut self, key: ObjectRef) {
-        if self.queue.is_running(&key) {
-            self.runs.members_changed.insert(key);
+        let ticket = self.queue.running(&key);
+        if let Some(running) = ticket.and_then(|ticket| self.runs.running.get_mut(&ticket)) {
+            running.has_set_changed = true;
             return;
         }
         let now = self.now();
@@ -193,25 +199,6 @@ impl Worker {
         };
         self.execute(actions);
         self.request_inspection(&key);
-    }
-
-    /// Schedules another turn for each object whose mailbox received events as its turn ended.
-    pub(super) fn requeue_if_events_pending(&mut self, keys: &[ObjectRef]) {
-        for key in keys {
-            let is_empty = self
-                .machines
-                .inbox(key)
-                .is_none_or(|inbox| inbox.is_empty());
-            let now = self.now();
-            let actions = match is_empty {
-                true => Vec::new(),
-                false => self.queue.schedule_now(key, now),
-            };
-            self.execute(actions);
-            if is_empty && !self.queue.is_running(key) {
-                self.machines.close_inbox(key);
-            }
-        }
     }
 
     pub(super) fn on_slot_events(&mut self, events: Vec<SlotEvent>) {
@@ -257,7 +244,12 @@ impl Worker {
                         if let Some(queued_at) = self.queue.queued_at(&member.key) {
                             self.parts.context.series.dequeued(now.since(queued_at));
                         }
-                        self.parts.context.writes.fields.clear_removals(&member.key);
+                        self.records().update(&member.uid, |record| {
+                            record
+                                .own_fields
+                                .as_deref_mut()
+                                .map(OwnFields::clear_removals)
+                        });
                         self.parts.context.cache.begin_run(member);
                         self.parts
                             .context
@@ -276,14 +268,11 @@ impl Worker {
                 } => self.resume(ticket, members, run, is_suspect),
                 // Dropping the grant lets the run continue.
                 Action::Continue { ticket } => drop(self.runs.reclaiming.remove(&ticket)),
-                Action::Forget { key, uid } => {
-                    self.parts.context.retrying.remove(&uid);
-                    self.forget(key, uid, permit);
-                }
+                Action::Forget { key, uid } => self.leave(&key, &uid, Occasion::Deletion, permit),
                 Action::Release { key, uid } => {
                     let message = "the deletion phases did not end within deletion.timeout; the host releases the object";
                     self.warn_about(&key, &uid, "DeletionTimedOut", message.into());
-                    self.forget(key, uid, permit);
+                    self.leave(&key, &uid, Occasion::Deletion, permit);
                 }
                 Action::FailPermanently {
                     key,
@@ -385,8 +374,8 @@ impl Worker {
         else {
             return;
         };
-        let inbox = self.machines.open_inbox(&member.key).clone();
-        let memory = self.machines.take_memory(&member.key);
+        let inbox = self.open_inbox(&member.uid);
+        let memory = self.take_memory(&member.uid);
         let origin = self.queue.origin(&member.key);
         let members = start.members.clone();
         let cause = self.cause(&members);
@@ -418,7 +407,12 @@ impl Worker {
         let claim = self.parts.claim.as_ref();
         let uids = || members.iter().map(|member| member.uid.as_str());
         let permit = claim.map(|claim| claim.required_for(uids()).acquire().map(Arc::new));
-        self.runs.members.insert(ticket, members);
+        members.iter().for_each(|member| self.take_handle(member));
+        let running = Running {
+            members,
+            has_set_changed: false,
+        };
+        self.runs.running.insert(ticket, running);
         let permit = match permit {
             None => None,
             Some(Some(permit)) => Some(permit),
@@ -432,13 +426,9 @@ impl Worker {
                 return self.runs.active.push(std::future::ready(ended).boxed());
             }
         };
-        let members = self
-            .runs
-            .members
-            .get(&ticket)
-            .map_or(&[][..], Vec::as_slice);
+        let members = (self.runs.running.get(&ticket)).map_or(&[][..], |running| &running.members);
         let driving = self.recording_ticks(members, permit.as_ref(), driving(permit.clone()));
-        let driving = self.inspections.before(members, driving);
+        let driving = self.after_inspection(members, driving);
         let driving = std::panic::AssertUnwindSafe(driving).catch_unwind();
         let task_permit = permit.clone();
         let task = self.parts.tasks.spawn(TaskKind::Run, async move {

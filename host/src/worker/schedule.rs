@@ -137,7 +137,7 @@ async fn record(
         .await
     {
         tracing::warn!(object = %key, %fault, "a tick could not be recorded; the host retries");
-        context.retrying.changed.notify_one();
+        context.objects.changed.notify_one();
         tokio::select! {
             biased;
             () = stop.cancelled() => return,
@@ -145,5 +145,5 @@ async fn record(
             () = context.clock.sleep(RETRY_DELAY) => {}
         }
     }
-    context.retrying.changed.notify_one();
+    context.objects.changed.notify_one();
 }

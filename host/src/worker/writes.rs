@@ -8,13 +8,20 @@ impl Worker {
     /// Makes the written objects wait for their new versions. Call this before anything can start a run.
     pub(super) fn await_own_writes(&mut self) {
         let context = &self.parts.context;
-        for (key, version) in context.writes.take_versions() {
-            if self.queue.known(&key).is_none() {
-                // The selectors may exclude the object. No event would then clear its record.
-                context.writes.fields.forget_unobserved(&key);
-            } else if context.machine.is_none() {
-                // A machine needs no wait, because each turn reads its object from the server.
-                self.queue.on_own_write(&key, version, context.clock.now());
+        for (key, writes) in context.writes.take_versions() {
+            // The selectors may exclude the object.
+            let Some(uid) = self.uid_of(&key) else {
+                continue;
+            };
+            context.objects.open(uid, |record| {
+                let fields = record.own_fields.get_or_insert_default();
+                fields.record_writes(&writes);
+            });
+            // A machine needs no wait, because each turn reads its object from the server.
+            if context.machine.is_none()
+                && let Some(newest) = writes.iter().map(|(_, version)| *version).max()
+            {
+                self.queue.on_own_write(&key, newest, context.clock.now());
             }
         }
     }
@@ -22,8 +29,8 @@ impl Worker {
     /// Returns the objects that are in a loop, or in a fight over a member.
     pub(super) fn looping(&self) -> Vec<ObjectRef> {
         let mut contended = self.parts.context.writes.loops.contended();
-        contended.retain(|key| !self.failures.is_looping(key) && self.queue.known(key).is_some());
-        [self.failures.looping(), contended].concat()
+        contended.retain(|key| !self.queue.is_looping(key) && self.queue.known(key).is_some());
+        self.queue.looping().cloned().chain(contended).collect()
     }
 
     pub(super) fn on_loop(&mut self, key: ObjectRef, is_looping: bool) {
@@ -39,7 +46,6 @@ impl Worker {
                 format!("{cause}; the host delays these runs"),
             );
         }
-        self.failures.set_looping(key, is_looping);
         self.reporting.mark_changed();
     }
 }

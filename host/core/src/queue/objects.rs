@@ -208,11 +208,10 @@ impl<R> Queue<R> {
         is_released: impl Fn(&str) -> bool,
         now: Timestamp,
     ) -> Vec<Action<R>> {
-        for state in self.objects.values_mut() {
-            let released = state
-                .recovery
-                .take_if(|recovery| recovery.deleted_uid().is_some_and(&is_released));
-            state.is_failed &= released.is_none();
+        let names = self.objects.keys();
+        let failed = names.filter(|key| self.failed_cleanup(key).is_some_and(&is_released));
+        for key in Vec::from_iter(failed.cloned()) {
+            self.dismiss(&key);
         }
         let keys: Vec<ObjectRef> = self
             .objects

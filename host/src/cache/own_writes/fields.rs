@@ -2,11 +2,8 @@
 //!
 //! The digest of an object's content leaves these fields out, so it does not show their removal.
 
-use std::collections::HashMap;
-
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
-use parking_lot::Mutex;
 use serde_json::Value;
 
 use crate::objects::{hash, text};
@@ -19,128 +16,80 @@ pub(crate) enum Writer {
     Statuses,
 }
 
-/// The fields that one Configurator owns in its objects.
-pub(crate) struct OwnFields {
-    managers: [(Writer, String); 2],
-    objects: Mutex<HashMap<ObjectRef, Owned>>,
-}
+/// The names of a Configurator's field managers.
+pub(crate) struct Managers([(Writer, String); 2]);
 
-#[derive(Default)]
-struct Owned {
-    version: u64,
-    /// The hashes of the field paths, sorted.
-    paths: Vec<(Writer, u64)>,
-    /// The resource versions that removed fields.
-    removals: Vec<(Writer, u64)>,
-    /// The resource versions that the host wrote.
-    writes: Vec<(Writer, u64)>,
-    /// True if the host has taken fields from another client.
-    is_forced: bool,
-}
+/// The hashes of the paths that a Configurator owns in an object, sorted.
+type Paths = Box<[(Writer, u64)]>;
 
-impl OwnFields {
+impl Managers {
     pub(crate) fn new(configurator: &ObjectRef) -> Self {
-        Self {
-            managers: [
-                (Writer::Requests, field_manager::of_requests(configurator)),
-                (Writer::Statuses, field_manager::of_status(configurator)),
-            ],
-            objects: Mutex::default(),
-        }
+        Self([
+            (Writer::Requests, field_manager::of_requests(configurator)),
+            (Writer::Statuses, field_manager::of_status(configurator)),
+        ])
     }
 
-    pub(crate) fn observe(&self, key: &ObjectRef, object: &LazyObject) {
-        let Some(version) = object.version() else {
-            return;
-        };
+    pub(crate) fn paths_in(&self, object: &LazyObject) -> Paths {
         let mut paths = Vec::new();
         for entry in object.host_managers() {
-            let own = self
-                .managers
-                .iter()
-                .find(|(_, name)| name == text(entry, "/manager"));
+            let manager = text(entry, "/manager");
+            let own = self.0.iter().find(|(_, name)| name == manager);
             if let (Some((writer, _)), Some(fields)) = (own, entry.get("fieldsV1")) {
                 collect_paths(fields, (*writer, 0), &mut paths);
             }
         }
         paths.sort_unstable();
-        paths.shrink_to_fit();
-        let mut objects = self.objects.lock();
-        if paths.is_empty() && !objects.contains_key(key) {
+        paths.into()
+    }
+}
+
+/// The fields that a Configurator owns in one object.
+#[derive(Default)]
+pub(crate) struct OwnFields {
+    version: u64,
+    paths: Paths,
+    /// The resource versions that removed fields.
+    removals: Vec<(Writer, u64)>,
+    /// The resource versions that the host wrote.
+    writes: Vec<(Writer, u64)>,
+}
+
+impl OwnFields {
+    pub(crate) fn observe(known: &mut Option<Box<Self>>, paths: Paths, version: u64) {
+        if paths.is_empty() && known.is_none() {
             return;
         }
-        let owned = objects.entry(key.clone()).or_default();
-        let removed = owned
-            .paths
-            .iter()
-            .filter(|path| paths.binary_search(path).is_err());
+        let owned = known.get_or_insert_default();
+        let removed = (owned.paths.iter()).filter(|path| paths.binary_search(path).is_err());
         owned
             .removals
             .extend(removed.map(|(writer, _)| (*writer, version)));
         (owned.paths, owned.version) = (paths, version);
     }
 
-    /// Records a write of the host, which may remove fields on purpose.
-    pub(super) fn record_write(&self, key: &ObjectRef, writer: Writer, version: u64) {
-        self.objects
-            .lock()
-            .entry(key.clone())
-            .or_default()
-            .writes
-            .push((writer, version));
-    }
-
-    /// Records that the host takes fields from another client, which may take them back.
-    pub(crate) fn record_forced(&self, key: &ObjectRef) {
-        self.objects
-            .lock()
-            .entry(key.clone())
-            .or_default()
-            .is_forced = true;
-    }
-
-    /// Returns whether the host has taken fields since the last call. Such a write can be part of a hot loop.
-    pub(crate) fn take_forced(&self, key: &ObjectRef) -> bool {
-        self.objects
-            .lock()
-            .get_mut(key)
-            .is_some_and(|owned| std::mem::take(&mut owned.is_forced))
+    /// Records writes of the host, which may remove fields on purpose.
+    pub(crate) fn record_writes(&mut self, writes: &[(Writer, u64)]) {
+        self.writes.extend(writes);
     }
 
     /// Returns whether another client has removed a field since the last call. The object must have no run in progress.
-    pub(crate) fn take_removal(&self, key: &ObjectRef) -> bool {
-        let mut objects = self.objects.lock();
-        let Some(owned) = objects.get_mut(key) else {
+    pub(crate) fn take_removal(known: &mut Option<Box<Self>>) -> bool {
+        let Some(owned) = known else {
             return false;
         };
         let is_foreign = std::mem::take(&mut owned.removals)
             .iter()
             .any(|removal| !owned.writes.contains(removal));
         owned.writes.retain(|(_, version)| *version > owned.version);
+        owned.writes.shrink_to_fit();
+        known.take_if(|owned| owned.paths.is_empty() && owned.writes.is_empty());
         is_foreign
     }
 
     /// Drops the removals so far, because a run is about to start from the newest version.
-    pub(crate) fn clear_removals(&self, key: &ObjectRef) {
-        if let Some(owned) = self.objects.lock().get_mut(key) {
-            owned.removals.clear();
-        }
-    }
-
-    pub(crate) fn forget(&self, key: &ObjectRef) {
-        self.objects.lock().remove(key);
-    }
-
-    /// Forgets the writes to an object, unless the watch has shown the object.
-    pub(crate) fn forget_unobserved(&self, key: &ObjectRef) {
-        let mut objects = self.objects.lock();
-        if objects.get(key).is_some_and(|owned| owned.version == 0) {
-            objects.remove(key);
-        }
-    }
-
-    pub(crate) fn retain(&self, keeps: impl Fn(&ObjectRef) -> bool) {
-        self.objects.lock().retain(|key, _| keeps(key));
+    pub(crate) fn clear_removals(&mut self) {
+        self.removals.clear();
     }
 }
 

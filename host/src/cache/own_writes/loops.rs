@@ -33,12 +33,18 @@ pub(crate) struct Loops {
 
 struct State {
     detector: LoopDetector,
-    /// The secrets of the traced runs in progress. A handler may have put one into the name of a field or of an object.
-    redactors: BTreeMap<ObjectRef, Redactor>,
-    /// The redacted findings for the traced objects.
-    descriptions: BTreeMap<ObjectRef, String>,
-    /// The owners whose sets back off the repairs of a member, each with the time at which that fight counts as ended.
-    contended: BTreeMap<ObjectRef, Timestamp>,
+    /// The traced objects, and the owners that fight over a member.
+    suspects: BTreeMap<ObjectRef, Suspect>,
+}
+
+#[derive(Default)]
+struct Suspect {
+    /// The secrets of the run in progress. A handler may have put one into the name of a field or of an object.
+    redactor: Option<Redactor>,
+    /// The redacted finding.
+    description: Option<String>,
+    /// The time at which the fight over a member counts as ended.
+    contended_until: Option<Timestamp>,
 }
 
 impl Loops {
@@ -49,9 +55,7 @@ impl Loops {
     ) -> Self {
         let state = State {
             detector: LoopDetector::new(configurator),
-            redactors: BTreeMap::new(),
-            descriptions: BTreeMap::new(),
-            contended: BTreeMap::new(),
+            suspects: BTreeMap::new(),
         };
         Self {
             state: Mutex::new(state),
@@ -72,11 +76,8 @@ impl Loops {
         let mut state = self.state.lock();
         for member in run.members() {
             if state.detector.on_call(&member.key, &call.input) && !redactor.is_empty() {
-                state
-                    .redactors
-                    .entry(member.key.clone())
-                    .or_default()
-                    .learn_all(redactor);
+                let suspect = state.suspects.entry(member.key.clone()).or_default();
+                suspect.redactor.get_or_insert_default().learn_all(redactor);
             }
         }
     }
@@ -117,33 +118,25 @@ impl Loops {
 
     /// Records that a run has ended or paused, and returns the verdict.
     pub(crate) fn end(&self, key: &ObjectRef) -> Option<Repeats> {
-        let State {
-            detector,
-            redactors,
-            descriptions,
-            ..
-        } = &mut *self.state.lock();
+        let State { detector, suspects } = &mut *self.state.lock();
         if detector.is_traced(key) {
             detector.exchange(key, &mut self.lineage.lock());
         }
-        let redactor = redactors.remove(key).unwrap_or_default();
+        let redactor = suspects
+            .get_mut(key)
+            .and_then(|known| known.redactor.take());
         let (repeats, finding) = detector.end(key, self.clock.now())?;
         if let Some(finding) = finding {
-            descriptions.insert(
-                key.clone(),
-                redactor
-                    .pass(finding.to_string())
-                    .chars()
-                    .take(MAX_DESCRIPTION)
-                    .collect(),
-            );
+            let finding = redactor.unwrap_or_default().pass(finding.to_string());
+            suspects.entry(key.clone()).or_default().description =
+                Some(finding.chars().take(MAX_DESCRIPTION).collect());
         }
         Some(repeats)
     }
 
     /// Returns the field and the other party of an object's loop, if they are known.
     pub(crate) fn describe(&self, key: &ObjectRef) -> Option<String> {
-        self.state.lock().descriptions.get(key).cloned()
+        self.state.lock().suspects.get(key)?.description.clone()
     }
 
     /// Records that a set pauses the repairs of a member until `next_repair`. The set has its own backoff, which spares its other members.
@@ -154,43 +147,47 @@ impl Loops {
         next_repair: Timestamp,
     ) {
         let mut state = self.state.lock();
-        let until = state.contended.entry(owner.clone()).or_default();
-        *until = next_repair.after(CONTENTION_GRACE).max(*until);
-        state
-            .descriptions
-            .entry(owner.clone())
-            .or_insert_with(|| redacted.chars().take(MAX_DESCRIPTION).collect());
+        let suspect = state.suspects.entry(owner.clone()).or_default();
+        suspect.contended_until =
+            Some(next_repair.after(CONTENTION_GRACE)).max(suspect.contended_until);
+        suspect
+            .description
+            .get_or_insert_with(|| redacted.chars().take(MAX_DESCRIPTION).collect());
     }
 
     /// Returns the owners that fight over a member.
     pub(crate) fn contended(&self) -> Vec<ObjectRef> {
-        self.state.lock().contended.keys().cloned().collect()
+        let state = self.state.lock();
+        let suspects = state.suspects.iter();
+        let contended = suspects.filter(|(_, suspect)| suspect.contended_until.is_some());
+        contended.map(|(key, _)| key.clone()).collect()
+    }
+
+    /// Returns the objects about which there is a finding.
+    pub(crate) fn suspects(&self) -> Vec<ObjectRef> {
+        self.state.lock().suspects.keys().cloned().collect()
+    }
+
+    /// Drops the findings about an object that has left. Its trace ends with the next sweeps.
+    pub(crate) fn clear(&self, key: &ObjectRef) {
+        self.state.lock().suspects.remove(key);
     }
 
     pub(crate) fn next_sweep(&self) -> Option<Timestamp> {
         let state = self.state.lock();
-        state
-            .detector
-            .next_sweep()
-            .into_iter()
-            .chain(state.contended.values().copied())
-            .min()
+        let fights = (state.suspects.values()).filter_map(|suspect| suspect.contended_until);
+        fights.chain(state.detector.next_sweep()).min()
     }
 
     /// Forgets the calm objects, and returns whether that was due. `is_looping` selects further descriptions to keep.
     pub(crate) fn sweep(&self, now: Timestamp, is_looping: impl Fn(&ObjectRef) -> bool) -> bool {
         let is_due = self.next_sweep().is_some_and(|at| at <= now);
         if is_due {
-            let State {
-                detector,
-                descriptions,
-                contended,
-                ..
-            } = &mut *self.state.lock();
+            let State { detector, suspects } = &mut *self.state.lock();
             detector.sweep(now);
-            contended.retain(|_, until| *until > now);
-            descriptions.retain(|key, _| {
-                detector.is_traced(key) || contended.contains_key(key) || is_looping(key)
+            suspects.retain(|key, suspect| {
+                suspect.contended_until.take_if(|until| *until <= now);
+                detector.is_traced(key) || suspect.contended_until.is_some() || is_looping(key)
             });
         }
         is_due

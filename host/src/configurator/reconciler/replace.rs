@@ -23,6 +23,7 @@ use crate::restore::Detector;
 use crate::rollout::Rollout;
 use crate::rollout::pinned_modules::PinnedModules;
 use crate::run::driver::RunContext;
+use crate::run::object_records::ObjectRecords;
 use crate::run::tick_records::TickRecords;
 use crate::run::turn::MachineContext;
 use crate::sets::{InventoryStore, ServedKinds, Sets};
@@ -81,8 +82,11 @@ impl Reconciler {
                 .await;
         }
         let host = &self.host;
-        let ledger = needs_ledger(&configurator)
-            .then(|| Ledger::new(host.stores.config_store.clone(), &configurator.uid));
+        let objects = Arc::<ObjectRecords>::default();
+        let ledger = needs_ledger(&configurator).then(|| {
+            Ledger::new(host.stores.config_store.clone(), &configurator.uid)
+                .of_worker(objects.part(|record| &mut record.ledger))
+        });
         let client = acting_as(&host.client, configurator.service_account.as_ref());
         let (client, informers) = match host.settings.identifies_requests {
             true => (identified(client, key.clone()), host.informers.separate()),
@@ -109,7 +113,8 @@ impl Reconciler {
         });
         let finalizer = by_finalizer.then(|| {
             Box::new(
-                Finalizer::new(client.clone(), resource.clone(), &key).with_cache(cache.clone()),
+                Finalizer::new(client.clone(), resource.clone(), &key)
+                    .of_worker(cache.clone(), objects.part(|record| &mut record.finalizer)),
             )
         });
         let origins = Origins::new(host.stores.config_store.clone(), &configurator.uid);
@@ -135,7 +140,8 @@ impl Reconciler {
             let stores = host.stores_of(&configurator);
             let reruns = configurator.reruns_on_member_change();
             Arc::new(
-                Sets::new(inventories, kinds, stores, metrics, reruns).with_cache(cache.budget()),
+                Sets::new(inventories, kinds, stores, metrics, reruns)
+                    .of_worker(cache.budget(), objects.part(|record| &mut record.set)),
             )
         });
         let store = StateStore::new(
@@ -176,6 +182,7 @@ impl Reconciler {
                 &configurator,
                 host.clock.clone(),
                 origins.clone(),
+                objects.part(|record| &mut record.effects),
             ),
             origins,
             restores: detector
@@ -186,7 +193,7 @@ impl Reconciler {
             ledger,
             finalizer,
             sets,
-            retrying: crate::run::progress::Retrying::default(),
+            objects,
             writes,
             ticks: TickRecords::new(
                 host.stores.config_store.clone(),

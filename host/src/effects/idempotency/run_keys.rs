@@ -10,7 +10,9 @@ use configurator_core::trigger::Trigger;
 use configurator_guest::module::Module;
 use futures::future::try_join_all;
 
-use super::{CAUSE, CONCURRENT_READS, CauseRecord, Effects, RunEffects, cipher_of, store_fault};
+use super::{
+    CAUSE, CONCURRENT_READS, CauseRecord, Effects, ObjectMemory, RunEffects, cipher_of, store_fault,
+};
 use crate::records::random_keys::RunKey;
 use crate::sinks::cipher::Cipher;
 use crate::sinks::configstore::Fence;
@@ -79,10 +81,8 @@ impl Effects {
         own: RunKey,
     ) -> Result<Option<RunKey>, Fault> {
         let chosen = self
-            .run_keys
-            .lock()
-            .get(&member.uid)
-            .map(|stored| stored.chosen);
+            .remember(&member.uid, |memory| Some(memory.run_key.as_ref()?.chosen))
+            .flatten();
         if let Some(chosen) = chosen.filter(|chosen| chosen.own == own) {
             return Ok(Some(chosen.used));
         }
@@ -97,7 +97,7 @@ impl Effects {
         let cause = find(CAUSE)
             .and_then(|(_, text)| serde_json::from_str::<CauseRecord>(text).ok())
             .filter(|record| trigger.is_same(&record.trigger, record.scheduled_at));
-        let stored = find(RANDOM).filter(|(key, _)| !self.completed().contains(key));
+        let stored = find(RANDOM).filter(|(key, _)| !self.is_completed(&member.uid, key));
         let (Some(record), Some((key, sealed))) = (cause, stored) else {
             return Ok(None);
         };
@@ -109,7 +109,7 @@ impl Effects {
                 record: key.clone(),
                 run_id: run.id().to_owned(),
             };
-            self.run_keys.lock().insert(member.uid.clone(), entry);
+            self.remember(&member.uid, |memory| memory.run_key = Some(entry));
         }
         Ok(found)
     }
@@ -133,8 +133,8 @@ impl Effects {
                 let sealed = cipher
                     .seal(&purpose, &chosen.used.0)
                     .map_err(|error| store_fault(&error))?;
-                self.completed()
-                    .extend(std::mem::take(&mut object.pending).into_keys());
+                let discarded = std::mem::take(&mut object.pending).into_keys();
+                self.remember(uid, |memory| memory.completed.extend(discarded));
                 object.pending.insert(key.clone(), sealed.clone());
                 writes.push(Write::Put(key.clone(), sealed));
             }
@@ -143,28 +143,44 @@ impl Effects {
                 record: key,
                 run_id: run.id().to_owned(),
             };
-            self.run_keys.lock().insert(uid.clone(), entry);
+            self.remember(uid, |memory| memory.run_key = Some(entry));
         }
         Ok(writes)
     }
 
     /// Removes the key of a run that has succeeded, so that the next run has new numbers.
     pub(crate) async fn remove_run_key(&self, run: &Run, fences: &[Fence]) {
-        let take = |member: &RunMember| Some(self.run_keys.lock().remove(&member.uid)?.record);
-        let mut keys = Vec::from_iter(run.members().iter().filter_map(take));
-        // An object that has left the batch would bring the key back to those that succeeded.
-        if run.configurator().batch.is_some() && !run.members().is_empty() {
-            let mut all = self.run_keys.lock();
-            let departed = all.extract_if(|_, stored| stored.run_id == run.id());
-            keys.extend(departed.map(|(_, stored)| stored.record));
-        }
-        if keys.is_empty() {
+        if !self.is_enabled {
             return;
         }
-        let deletes = keys.iter().cloned().map(Write::Delete).collect();
-        if let Err(fault) = self.store.write(deletes, fences).await {
-            self.completed().extend(keys);
+        let mut ended = Vec::new();
+        let mut end = |uid: &str, memory: &mut ObjectMemory| {
+            if let Some(StoredKey { record, .. }) = memory.run_key.take() {
+                memory.completed.insert(record.clone());
+                ended.push((uid.to_owned(), record));
+            }
+        };
+        for RunMember { uid, .. } in run.members() {
+            self.remember(uid, |memory| end(uid, memory));
+        }
+        // An object that has left the batch would bring the key back to those that succeeded.
+        if run.configurator().batch.is_some() && !run.members().is_empty() {
+            self.memories.update_all(|uid, memory| {
+                if let Some(memory) = memory
+                    && (memory.run_key.as_ref()).is_some_and(|stored| stored.run_id == run.id())
+                {
+                    end(uid, memory);
+                }
+            });
+        }
+        if ended.is_empty() {
+            return;
+        }
+        let deletes = ended.iter().map(|(_, key)| Write::Delete(key.clone()));
+        if let Err(fault) = self.store.write(deletes.collect(), fences).await {
             tracing::warn!(target: "configurator_host::idempotency::run_keys", %fault, "the random key of a finished run could not be removed from the config store; the host retries when it stores the next requests");
+        } else {
+            self.record_removed(&ended);
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Writes and verifies [identity marks](configurator_core::restore).
 
 use std::collections::HashMap;
+use std::num::NonZeroU64;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -27,8 +28,6 @@ pub(crate) struct Marks {
     /// `None` if the marks have no seal.
     key: Option<Arc<HostKey>>,
     origins: Arc<Origins>,
-    /// The hash of each object's annotation, by uid.
-    seen: Mutex<HashMap<String, u64>>,
     /// The end of the backoff, by namespace.
     refused: Mutex<HashMap<String, Timestamp>>,
 }
@@ -43,7 +42,6 @@ impl Marks {
             annotation: restore::annotation(&configurator.key),
             key: restore::is_sealed(configurator).then_some(key),
             origins,
-            seen: Mutex::default(),
             refused: Mutex::default(),
         }
     }
@@ -95,11 +93,13 @@ impl Marks {
         format!("{}={unsealed}", self.annotation)
     }
 
-    /// Returns the mark to write, unless the object has it or the API has just refused one.
+    /// Returns the mark to write, unless the object has it or the API has just refused one. `seen` is the [digest](Self::digest) of its
+    /// annotation.
     pub(crate) async fn due(
         &self,
         object: &ObjectRef,
         uid: &str,
+        seen: Option<NonZeroU64>,
         now: Timestamp,
     ) -> Result<Option<String>, Fault> {
         if self
@@ -111,7 +111,7 @@ impl Marks {
             return Ok(None);
         }
         let text = self.text(object, uid).await?;
-        Ok((self.seen.lock().get(uid) != Some(&hash(&text))).then_some(text))
+        Ok((seen != Self::digest(&text)).then_some(text))
     }
 
     /// Writes a mark, and returns the object's resource version.
@@ -130,20 +130,12 @@ impl Marks {
         let written = api
             .patch_metadata(&objects::path_segment(name), &params, &Patch::Merge(&patch))
             .await?;
-        self.observe(uid, text);
         Ok(written.metadata.resource_version.unwrap_or_default())
     }
 
-    pub(crate) fn observe(&self, uid: &str, text: &str) {
-        self.seen.lock().insert(uid.to_owned(), hash(text));
-    }
-
-    pub(crate) fn forget(&self, uid: &str) {
-        self.seen.lock().remove(uid);
-    }
-
-    pub(crate) fn release_objects(&self, is_released: impl Fn(&str) -> bool) {
-        self.seen.lock().retain(|uid, _| !is_released(uid));
+    /// Returns the digest of an annotation, or `None` if it is empty.
+    pub(crate) fn digest(text: &str) -> Option<NonZeroU64> {
+        (!text.is_empty()).then(|| NonZeroU64::new(hash(text)).unwrap_or(NonZeroU64::MIN))
     }
 
     /// Starts the backoff, and returns whether this is the worker's first refusal.

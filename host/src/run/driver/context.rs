@@ -75,8 +75,8 @@ pub struct RunContext {
     pub(crate) sets: Option<Arc<Sets>>,
     /// The state that the machines of all objects share.
     pub(crate) machine: Option<Arc<MachineContext>>,
-    /// The objects whose last attempt failed.
-    pub(crate) retrying: crate::run::progress::Retrying,
+    /// The record of each object.
+    pub(crate) objects: Arc<crate::run::object_records::ObjectRecords>,
     /// The record of the Configurator's writes.
     pub(crate) writes: Arc<crate::cache::own_writes::OwnWrites>,
     /// The ticks that the objects have had. Present with `watch.schedule`.

@@ -54,9 +54,7 @@ impl MachineRun {
         // A turn can be long, so do not wait for its end.
         if let MachineNotice::PhaseEntered { .. } | MachineNotice::CommandDone { .. } = notice {
             self.context
-                .series
-                .machines()
-                .update(&self.member.uid, &self.memory.state);
+                .record_position(&self.member.uid, &self.memory.state);
         }
         let configurator = &self.start.configurator.key;
         self.context.series.count_notice(notice, &self.memory.state);

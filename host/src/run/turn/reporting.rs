@@ -22,7 +22,7 @@ pub(super) async fn report(
         return end;
     };
     if let Some(memory) = memory {
-        context.series.machines().update(&member.uid, &memory.state);
+        context.record_position(&member.uid, &memory.state);
     }
     let progress_after = |end: &RunEnd| {
         Progress::of(

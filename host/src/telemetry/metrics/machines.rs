@@ -1,16 +1,16 @@
 //! Metrics of machines, flows and Commands.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 use configurator_core::machine::action::MachineNotice;
 use configurator_core::machine::command::APPROVED;
 use configurator_core::machine::state::{LeafStatus, NodeState, State};
 use configurator_core::time::Timestamp;
-use parking_lot::Mutex;
 
 use super::Series;
 use super::definitions::Metric;
 use super::table::Table;
+use crate::records::part::Part;
 use crate::resource::command::CommandVerb;
 
 impl Series {
@@ -67,12 +67,12 @@ impl Series {
     }
 }
 
-/// The phase and the waits of each object, by uid.
-#[derive(Debug, Default)]
-pub(crate) struct Positions(Mutex<HashMap<Box<str>, Position>>);
+/// The positions in the records of a worker.
+pub(crate) type Positions = Part<Option<Box<Position>>>;
 
+/// The phase and the waits of a machine.
 #[derive(Debug)]
-struct Position {
+pub(crate) struct Position {
     phase: Box<str>,
     waits: Box<[Wait]>,
 }
@@ -89,42 +89,34 @@ const WAITS: [&str; 6] = [
     "unknown_outcome",
 ];
 
-impl Positions {
-    pub(crate) fn update(&self, uid: &str, state: &State) {
+impl Position {
+    pub(crate) fn of(state: &State) -> Self {
         let mut waits = Vec::from_iter(interruption(state));
         if let Some(root) = state.root() {
             root.for_each(&mut |node| waits.extend(wait_of(node)));
         }
-        let position = Position {
+        Self {
             phase: state.phase.as_str().into(),
             waits: waits.into(),
-        };
-        self.0.lock().insert(uid.into(), position);
-    }
-
-    pub(crate) fn remove(&self, uid: &str) {
-        self.0.lock().remove(uid);
-    }
-
-    pub(crate) fn retain(&self, keeps: impl Fn(&str) -> bool) {
-        self.0.lock().retain(|uid, _| keeps(uid));
-    }
-
-    pub(super) fn add_to(&self, table: &mut Table, now: Timestamp) {
-        let mut oldest = BTreeMap::<&str, Timestamp>::new();
-        for position in self.0.lock().values() {
-            if oldest.is_empty() {
-                oldest.extend(WAITS.map(|on| (on, now)));
-            }
-            table.add(Metric::Machines, &[&position.phase], 1);
-            for &(on, since) in &position.waits {
-                let first = oldest.entry(on).or_insert(since);
-                *first = since.min(*first);
-            }
         }
-        for (on, since) in oldest {
-            table.set(Metric::OldestWait, &[on], now.since(since).as_secs());
+    }
+}
+
+pub(super) fn add_positions(positions: &Positions, table: &mut Table, now: Timestamp) {
+    let mut oldest = BTreeMap::<&str, Timestamp>::new();
+    positions.update_all(|_, position| {
+        let Some(position) = position else { return };
+        if oldest.is_empty() {
+            oldest.extend(WAITS.map(|on| (on, now)));
         }
+        table.add(Metric::Machines, &[&position.phase], 1);
+        for &(on, since) in &position.waits {
+            let first = oldest.entry(on).or_insert(since);
+            *first = since.min(*first);
+        }
+    });
+    for (on, since) in oldest {
+        table.set(Metric::OldestWait, &[on], now.since(since).as_secs());
     }
 }
 

@@ -14,7 +14,7 @@ use prometheus_client::encoding::DescriptorEncoder;
 use prometheus_client::metrics::counter::Counter;
 
 use super::definitions::Metric;
-use super::machines::Positions;
+use super::machines::{Positions, add_positions};
 use super::table::{self, Table};
 use crate::clock::SharedClock;
 
@@ -26,7 +26,8 @@ pub(crate) struct Series(Arc<Inner>);
 #[derive(Debug, Default)]
 struct Inner {
     table: Mutex<Table>,
-    machines: Positions,
+    /// `None` unless a worker runs machines.
+    machines: Mutex<Option<Positions>>,
     /// The counter of the whole host.
     log_lines_dropped: Counter,
 }
@@ -43,8 +44,9 @@ impl Series {
         self.0.table.lock()
     }
 
-    pub(crate) fn machines(&self) -> &Positions {
-        &self.0.machines
+    /// Exports the positions of a worker's machines, until it stops.
+    pub(crate) fn follow_machines(&self, positions: Positions) {
+        *self.0.machines.lock() = Some(positions);
     }
 
     pub(crate) fn dequeued(&self, waited: Duration) {
@@ -90,7 +92,7 @@ impl Series {
             Metric::LoopingObjects,
             Metric::RestoredObjects,
         ]);
-        self.machines().retain(|_| false);
+        *self.0.machines.lock() = None;
     }
 
     /// Replaces the conditions.
@@ -145,7 +147,9 @@ impl Collector for SeriesCollector {
         let exported = self.exported.lock().clone();
         let tables = exported.into_iter().map(|(key, series)| {
             let mut table = series.table().clone();
-            series.machines().add_to(&mut table, self.clock.now());
+            if let Some(positions) = &*series.0.machines.lock() {
+                add_positions(positions, &mut table, self.clock.now());
+            }
             (key, table)
         });
         table::encode(&Vec::from_iter(tables), &mut encoder)
