@@ -6,6 +6,7 @@ mod finalizers;
 mod generated;
 mod hotfixes;
 mod keeping;
+mod leaving;
 mod namespaces;
 mod objects;
 mod promises;
@@ -14,6 +15,7 @@ mod releases;
 mod replacements;
 mod stage;
 mod statuses;
+mod traces;
 
 use std::time::Duration;
 

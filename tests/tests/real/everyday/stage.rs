@@ -2,12 +2,10 @@
 //!
 //! The embedded API has no RBAC and no quotas on ConfigMaps, so a layer in front of it refuses what the tenant's Role and quota would.
 
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
 use anyhow::Result;
 use configurator_apiserver::{ApiServer, ApiServerOptions};
-use configurator_core::backoff::mix;
 use configurator_core::time::Timestamp;
 use configurator_host::call_mode::CallMode;
 use configurator_host::clock::{Clock as _, SystemClock, VirtualClock};
@@ -16,7 +14,7 @@ use configurator_host::objects;
 use configurator_host::resource::definitions;
 use configurator_host::sinks::configstore::EmbeddedConfigStore;
 use configurator_store::Store;
-use configurator_tests::world::{Servers, StoreLocation, World, apply};
+use configurator_tests::world::{Servers, StoreLocation, World, apply, seeded};
 use http::{Request, Response};
 use kube::Client;
 use kube::api::{Api, DynamicObject};
@@ -248,14 +246,7 @@ fn api_options(clock: VirtualClock, seed: &str) -> ApiServerOptions {
     let options = ApiServerOptions::new(move || {
         jiff::Timestamp::from_millisecond(clock.now().as_millis()).unwrap()
     });
-    // Uids decide the shards and the generated names, so a seed must repeat them.
-    let state = AtomicU64::new(
-        seed.bytes()
-            .fold(0, |state, byte| mix(state ^ u64::from(byte))),
-    );
-    options.with_random(move |bytes| {
-        bytes.fill_with(|| mix(state.fetch_add(1, Ordering::Relaxed)).to_le_bytes()[0])
-    })
+    seeded(options, seed)
 }
 
 pub fn object(kind: (&str, &str), name: &str, fields: Value) -> Value {

@@ -20,6 +20,7 @@ use tokio::time::Instant;
 
 use super::oracles::Promise;
 use super::reach::{PodState, StoreState};
+use crate::everyday::traces::{Trace, Traces};
 
 /// The records of one seed. Clones share them.
 #[derive(Clone)]
@@ -46,8 +47,8 @@ pub struct Records {
     pub run_numbers: BTreeMap<String, usize>,
     /// The id of each Site's latest batch, and whether a tick started it. An unchanged Site keeps its id on a tick.
     batches: BTreeMap<String, (String, bool)>,
-    /// The host of each Site's latest call.
-    last_hosts: BTreeMap<String, usize>,
+    /// The secure numbers and the keys so far, which no seed decides.
+    random: Vec<String>,
     pub pod: PodState,
     pub store: StoreState,
     /// The passwords and tokens that the Pod and the store have received.
@@ -113,6 +114,18 @@ impl Journal {
             .push(format!("{:.3} {line}", self.seconds()));
     }
 
+    /// Returns a name for a random value. It is the same in each play of a seed, and tells values apart.
+    pub fn alias(&self, value: &str) -> String {
+        let known = &mut self.lock().random;
+        if !known.iter().any(|known| known == value) {
+            known.push(value.into());
+        }
+        format!(
+            "#{}",
+            known.iter().position(|known| known == value).unwrap()
+        )
+    }
+
     pub fn check(&self, promise: Promise, holds: bool, evidence: impl FnOnce() -> String) {
         if !holds && !self.lock().broken.contains_key(&promise) {
             self.note(format!("{promise:?} is broken"));
@@ -126,6 +139,7 @@ impl Journal {
 pub struct Witness {
     pub journal: Journal,
     pub host: usize,
+    pub traces: Traces,
 }
 
 impl Witness {
@@ -143,14 +157,6 @@ impl Witness {
         }
     }
 
-    /// Counts a new run after a hand-over, which drops a paused run without a hook.
-    fn note_host(&self, site: &str) {
-        let mut records = self.journal.lock();
-        if records.last_hosts.insert(site.into(), self.host) != Some(self.host) {
-            *records.run_numbers.entry(site.into()).or_default() += 1;
-        }
-    }
-
     fn update_attempt(&self, site: &str, update: impl FnOnce(&mut Attempt)) {
         let mut records = self.journal.lock();
         let mut attempts = records.attempts.get_mut(site).into_iter().flatten();
@@ -162,7 +168,7 @@ impl Witness {
 
 impl RunObserver for Witness {
     fn after_call(&self, run: &Run, call: &Call, result: &Result<HandlerOutput, CallFault>) {
-        let Self { journal, host } = self;
+        let Self { journal, host, .. } = self;
         journal.lock().cleanups += usize::from(call.handler == "clean");
         let is_first = call.handler != "write" && call.input.last.is_none();
         for member in run.members() {
@@ -172,16 +178,20 @@ impl RunObserver for Witness {
             journal.check(Promise::OneRunAtOnce, is_alone, || {
                 format!("{name} runs on the hosts {host} and {other:?}")
             });
-            self.note_host(&name);
             if run.configurator().batch.is_some() {
                 self.note_batch(run, call, &name);
             }
             let mut args = result.iter().flat_map(|output| &output.pass_through_args);
             if let Some((_, report)) = args.find(|(key, _)| *key == name) {
+                let report: Report = report.read().unwrap();
                 journal.note(format!(
-                    "host {host} runs {name} ({}): {}",
+                    "host {host} runs {name} ({}): number {}, id {}, tick {:?}, read {}, written {}",
                     run.cause(),
-                    report.as_str()
+                    journal.alias(&report.number),
+                    journal.alias(&report.id),
+                    report.tick,
+                    report.read,
+                    report.written
                 ));
                 let attempt = Attempt {
                     at: journal.seconds(),
@@ -189,7 +199,7 @@ impl RunObserver for Witness {
                     run_id: run.id().to_owned(),
                     cause: run.cause().clone(),
                     site: member.object.to_value(),
-                    report: report.read().unwrap(),
+                    report,
                     key: None,
                     has_succeeded: false,
                 };
@@ -211,6 +221,10 @@ impl RunObserver for Witness {
                 self.journal.lock().running.remove(&*member.key.name);
             }
         }
+    }
+
+    fn on_report(&self, traces: &dyn Fn() -> Vec<Trace>) {
+        self.traces.on_report(traces);
     }
 
     fn on_run_end(&self, run: &Run, end: &RunEnd) {
@@ -241,8 +255,8 @@ impl RunObserver for Witness {
 impl Sink for Witness {
     async fn execute(&self, _: &AuthorizedOperation, scope: &Scope) -> Result<SinkResponse, Fault> {
         let (site, _) = scope.request_name.split_once('/').unwrap();
-        self.journal
-            .note(format!("  bill {site}: {}", scope.idempotency_key));
+        let key = self.journal.alias(&scope.idempotency_key);
+        self.journal.note(format!("  bill {site}: key {key}"));
         self.update_attempt(site, |attempt| {
             attempt.key = Some(scope.idempotency_key.clone())
         });

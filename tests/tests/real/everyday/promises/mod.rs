@@ -12,6 +12,7 @@ mod interventions;
 mod journal;
 mod oracles;
 mod reach;
+mod replay;
 mod restore;
 mod roles;
 mod scene;
@@ -23,6 +24,7 @@ use anyhow::{Result, ensure};
 use configurator_tests::controlplane::ControlPlaneOptions;
 use futures::future::join_all;
 
+pub use self::combination::{SITE, definition};
 use self::disturbances::Disturbance;
 use self::scene::Scene;
 use self::troubles::Trouble;
@@ -31,14 +33,18 @@ use crate::deploy::cluster::Cluster;
 
 #[test]
 fn promises_hold() -> Result<()> {
-    let mut reports = String::new();
-    for seed in configurator_tiers::seeds(12, 300) {
-        let runtime = virtual_time()?;
-        let scene = runtime.block_on(Scene::open(None, seed, None))?;
-        reports.extend(runtime.block_on(report(scene, play)));
-    }
-    ensure!(reports.is_empty(), "{reports}");
-    Ok(())
+    replay::check_promises(configurator_tiers::seeds(4, 300), play_seed)
+}
+
+#[test]
+fn a_seed_replays() -> Result<()> {
+    replay::check_histories(configurator_tiers::seeds(2, 50), play_seed)
+}
+
+fn play_seed(seed: u64) -> Result<Verdict> {
+    let runtime = replay::runtime(seed)?;
+    let scene = runtime.block_on(Scene::open(None, seed, None))?;
+    Ok(runtime.block_on(judge(scene, play)))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -46,45 +52,48 @@ async fn promises_hold_under_the_printed_roles() -> Result<()> {
     let cluster = Cluster::private(&ControlPlaneOptions::CLUSTER).await;
     let mut scenes = Vec::new();
     for seed in configurator_tiers::seeds(1, 5) {
-        scenes.push(report(Scene::open(Some(&cluster), seed, None).await?, play));
+        scenes.push(judge(Scene::open(Some(&cluster), seed, None).await?, play));
     }
-    let reports = String::from_iter(join_all(scenes).await.into_iter().flatten());
-    ensure!(reports.is_empty(), "{reports}");
-    Ok(())
+    Verdict::check_all(join_all(scenes).await)
 }
 
-/// Returns a runtime for one seed, so that it leaves no task to the next.
-fn virtual_time() -> std::io::Result<tokio::runtime::Runtime> {
-    tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .start_paused(true)
-        .build()
+/// What happened in a scene.
+struct Verdict {
+    /// The seed and its combination.
+    title: String,
+    history: Vec<String>,
+    /// A line for each broken promise.
+    broken: String,
 }
 
-/// Plays a scene. If it breaks promises, prints its history and returns them.
-async fn report(
-    mut scene: Scene,
-    play: impl AsyncFnOnce(&mut Scene) -> Result<()>,
-) -> Option<String> {
+impl Verdict {
+    /// Fails if a scene has broken promises, and prints its history.
+    fn check_all(verdicts: impl IntoIterator<Item = Self>) -> Result<()> {
+        let mut reports = String::new();
+        for verdict in verdicts {
+            if !verdict.broken.is_empty() {
+                eprintln!("{}\n{}", verdict.title, verdict.history.join("\n"));
+                reports += &format!("\n{}\n{}", verdict.title, verdict.broken);
+            }
+        }
+        ensure!(reports.is_empty(), "{reports}");
+        Ok(())
+    }
+}
+
+async fn judge(mut scene: Scene, play: impl AsyncFnOnce(&mut Scene) -> Result<()>) -> Verdict {
     let error = play(&mut scene).await.err();
     let journal = scene.journal.lock();
     let broken = journal
         .broken
         .iter()
         .map(|(promise, evidence)| format!("  {promise:?}: {evidence}\n"));
-    let lines = String::from_iter(
-        broken.chain(error.map(|error| format!("  the test failed: {error:#}\n"))),
-    );
-    if lines.is_empty() {
-        return None;
+    let error = error.map(|error| format!("  the test failed: {error:#}\n"));
+    Verdict {
+        title: format!("{}: {:?}", scene.stage.namespace, scene.combination),
+        history: journal.history.clone(),
+        broken: broken.chain(error).collect(),
     }
-    for line in &journal.history {
-        eprintln!("{} {line}", scene.stage.namespace);
-    }
-    Some(format!(
-        "\n{}: {:?}\n{lines}",
-        scene.stage.namespace, scene.combination
-    ))
 }
 
 async fn play(scene: &mut Scene) -> Result<()> {
@@ -103,6 +112,7 @@ async fn play(scene: &mut Scene) -> Result<()> {
     scene.calm().await?;
     oracles::check_convergence(scene).await?;
     oracles::check_quiet(scene).await?;
+    oracles::check_hand_overs(scene).await;
     oracles::check_missed_tick(scene).await?;
     oracles::check_history(scene).await?;
 

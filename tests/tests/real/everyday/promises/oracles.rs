@@ -11,6 +11,7 @@ use super::combination::Schedule;
 use super::journal::Attempt;
 use super::scene::{POOL, Place, Scene};
 use super::workloads::{JOB, OBJECT_SET};
+use crate::everyday::traces::Traces;
 use crate::everyday::{DEPLOYMENT, pass};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -43,6 +44,8 @@ pub enum Promise {
     ConditionsAreTrue,
     /// A deletion gets its cleanup, even if the host was down.
     DeletionCleansUp,
+    /// A host remembers nothing about an object that is gone, or that another host has.
+    NothingRemains,
     /// The fields of an entry get its values and the set becomes Ready, whoever has changed them.
     EntryWins,
     /// A suspended set says so, and leaves its members alone.
@@ -63,7 +66,7 @@ pub enum Promise {
     CommandNeedsGrant,
     /// A preview runs no command, and uploads nothing.
     PreviewHasNoEffect,
-    /// A run does not resend a command whose response is lost.
+    /// No host resends a command whose response is lost. Only a new run sends it again.
     LostCommandIsNotResent,
     /// A credential goes only to the URLs that its Secret allows, and only for its own Site. A token has only its audience.
     CredentialNeedsConsent,
@@ -445,6 +448,24 @@ pub async fn check_cleanup(scene: &Scene) {
         Ok(())
     };
     eventually(scene, Promise::DeletionCleansUp, is_clean).await;
+    let is_forgotten = async || {
+        let traces = Vec::from_iter(scene.traces().flat_map(Traces::all));
+        ensure!(traces.is_empty(), "the hosts keep {traces:?}");
+        Ok(())
+    };
+    eventually(scene, Promise::NothingRemains, is_forgotten).await;
+}
+
+/// Checks that only one host remembers each Site.
+pub async fn check_hand_overs(scene: &Scene) {
+    let is_apart = async || {
+        if let [one, other] = Vec::from_iter(scene.traces())[..] {
+            let shared = one.tables_with(&other.objects());
+            ensure!(shared.is_empty(), "{:?} and {:?}", one.all(), other.all());
+        }
+        Ok(())
+    };
+    eventually(scene, Promise::NothingRemains, is_apart).await;
 }
 
 /// Waits until `check` passes, for longer than the longest backoff of five minutes.

@@ -70,6 +70,11 @@ impl Restore {
         }
         for item in &backup.0 {
             let is_created = item.restore(&scene.stage.client).await?;
+            // The name of a key's copy comes from the key, which is random.
+            let item = match item.to_string().split_once("-key-copy-") {
+                Some((start, id)) => format!("{start}-key-copy-{}", journal.alias(id)),
+                None => item.to_string(),
+            };
             journal.note(format!("{item} is restored: {is_created}"));
             scene.dice.pause(&[0, 0, 0, 30, 300, 4000]).await;
         }

@@ -1,14 +1,17 @@
 //! The hosts and the objects of one seed, and what its user has asked for.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
+use configurator_core::ring::assign;
 use configurator_core::time::Timestamp;
 use configurator_host::preview::Previewer;
 use configurator_host::scope::HostScope;
 use configurator_host::shards::Sharding;
 use configurator_tests::world::World;
+use k8s_openapi::api::coordination::v1::Lease;
 use kube::Client;
 use kube::api::{
     Api, ApiResource, DeleteParams, DynamicObject, GroupVersionKind, ListParams, Patch, PatchParams,
@@ -23,12 +26,14 @@ use super::combination::{Combination, SITE, TICK, definition};
 use super::dice::Dice;
 use super::journal::{Journal, Witness};
 use super::reach::{self, Reach, Recordings};
+use super::replay::EverydayModule;
 use super::roles::Roles;
 use super::wire::Wire;
 use super::workloads::Workloads;
 use crate::deploy::cluster::Cluster;
 use crate::everyday::pass;
 use crate::everyday::stage::{Stage, object};
+use crate::everyday::traces::Traces;
 use crate::savings::tap::Tap;
 use crate::sets::scene::CONFIG_MAP;
 
@@ -57,7 +62,7 @@ pub struct Scene {
     pub sites: Api<DynamicObject>,
     pub maps: Api<DynamicObject>,
     client: Client,
-    hosts: Vec<(usize, World)>,
+    hosts: Vec<(Witness, World)>,
     started_hosts: usize,
 }
 
@@ -170,13 +175,16 @@ impl Scene {
             let witness = Witness {
                 journal: self.journal.clone(),
                 host,
+                traces: Traces::default(),
             };
             let world = self.stage.start_host(|builder| {
                 let builder = builder
                     .client(self.client.clone())
+                    .modules(EverydayModule)
+                    .incarnation(1)
                     .observer(witness.clone())
                     .http_sink(witness.clone());
-                let builder = reach::equip(self, witness, builder);
+                let builder = reach::equip(self, witness.clone(), builder);
                 // The seeds share a real server, so there even a single host needs a scope.
                 let shards = match self.combination.hosts {
                     1 if self.wire.roles.is_some() => return builder,
@@ -194,14 +202,14 @@ impl Scene {
                     .sharding(sharding)
             });
             let world = world.await?;
-            self.hosts.push((host, world));
+            self.hosts.push((witness, world));
         }
         Ok(())
     }
 
     /// Ends one of the hosts.
     pub async fn end_host(&mut self, is_killed: bool) -> Result<()> {
-        let (host, world) = self.hosts.remove(self.dice.below(self.hosts.len()));
+        let (Witness { host, .. }, world) = self.hosts.remove(self.dice.below(self.hosts.len()));
         match is_killed {
             true => world.kill().await?,
             false => world.stop().await?,
@@ -346,6 +354,28 @@ impl Scene {
             .iter()
             .map(|(_, world)| world.metric_sum(name, part))
             .sum()
+    }
+
+    /// Returns what each host remembers.
+    pub fn traces(&self) -> impl Iterator<Item = &Traces> {
+        self.hosts.iter().map(|(witness, _)| &witness.traces)
+    }
+
+    /// Fails while a hand-over is due or in progress.
+    pub async fn has_no_hand_over(&self) -> Result<()> {
+        if self.combination.hosts == 1 {
+            return Ok(());
+        }
+        let identity = |(witness, _): &(Witness, World)| format!("host-{}-{:08x}", witness.host, 1);
+        let identities = Vec::from_iter(self.hosts.iter().map(identity));
+        let members = BTreeSet::from_iter(identities.iter().map(String::as_str));
+        let leases = Api::<Lease>::namespaced(self.stage.client.clone(), "default");
+        for (shard, member) in assign(&members, 2).into_iter().enumerate() {
+            let name = format!("{}-shard-{shard}", self.stage.namespace);
+            let holder = leases.get(&name).await?.spec.unwrap().holder_identity;
+            ensure!(holder.as_deref() == Some(member), "{holder:?} holds {name}");
+        }
+        Ok(())
     }
 
     pub fn previewer(&self) -> &Previewer {

@@ -51,7 +51,7 @@ impl Challenge {
         scene.journal.note(format!("{self:?}"));
         match self {
             Self::Preview => preview(scene).await,
-            Self::LoseResponse => lose_response(scene).await,
+            Self::LoseResponse => lose_response(scene, async |_| Ok(())).await,
             Self::OtherProgram => {
                 scene.mistake = Some(("program", "echo"));
                 expect_refusal(scene, "no rule that allows exec").await
@@ -125,7 +125,16 @@ async fn preview(scene: &Scene) -> Result<()> {
     Ok(())
 }
 
-async fn lose_response(scene: &mut Scene) -> Result<()> {
+/// Checks that no host repeats a command in its run. `meanwhile` follows the first command.
+pub async fn lose_response(
+    scene: &mut Scene,
+    meanwhile: impl AsyncFnOnce(&mut Scene) -> Result<()>,
+) -> Result<()> {
+    // A hand-over may start a new run. Without one, a command from another host is a fault too.
+    eventually(scene, Promise::Converges, async || {
+        scene.has_no_hand_over().await
+    })
+    .await;
     let subject = next_subject(scene);
     scene.journal.lock().pod.loses = Some(subject.clone());
     // An object that leaves its batch for a failed upload starts a new run.
@@ -133,6 +142,7 @@ async fn lose_response(scene: &mut Scene) -> Result<()> {
         scene.journal.lock().store.fails = Some(subject.clone());
     }
     start_command(scene).await?;
+    meanwhile(scene).await?;
     pass(15).await;
     let runs = scene
         .journal

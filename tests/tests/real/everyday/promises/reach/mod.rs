@@ -26,19 +26,45 @@ use super::disturbances::Disturbance;
 use super::journal::Witness;
 use super::oracles::{self, Promise};
 use super::scene::Scene;
-use super::{report, virtual_time};
+use super::{Verdict, judge, replay};
 use crate::deploy::cluster::Cluster;
 
 #[test]
 fn promises_hold() -> Result<()> {
-    let mut reports = String::new();
-    for seed in configurator_tiers::seeds(3, 100) {
-        let (log, runtime) = (Log::capture()?, virtual_time()?);
-        let scene = runtime.block_on(Scene::open(None, seed, Some(Reach::draw(seed))))?;
-        reports.extend(runtime.block_on(report(scene, async |scene| play(scene, &log).await)));
-    }
-    ensure!(reports.is_empty(), "{reports}");
+    replay::check_promises(configurator_tiers::seeds(1, 100), |seed| {
+        play_seed(seed, play)
+    })
+}
+
+#[test]
+fn a_seed_replays() -> Result<()> {
+    replay::check_histories(configurator_tiers::seeds(1, 10), |seed| {
+        play_seed(seed, play)
+    })
+}
+
+/// A new host starts a new run, so it does send the command again. Anywhere else, that would be a resend.
+#[test]
+fn the_oracle_sees_a_command_that_another_host_repeats() -> Result<()> {
+    let verdict = play_seed(0, async |scene, _| {
+        start(scene).await?;
+        recover(scene).await?;
+        challenges::lose_response(scene, async |scene| {
+            scene.kill_hosts().await?;
+            scene.start_hosts().await?;
+            oracles::check_convergence(scene).await
+        })
+        .await
+    })?;
+    let broken = verdict.broken;
+    ensure!(broken.starts_with("  LostCommandIsNotResent"), "{broken}");
     Ok(())
+}
+
+fn play_seed(seed: u64, play: impl AsyncFnOnce(&mut Scene, &Log) -> Result<()>) -> Result<Verdict> {
+    let (runtime, log) = (replay::runtime(seed)?, Log::capture()?);
+    let scene = runtime.block_on(Scene::open(None, seed, Some(Reach::draw(seed))))?;
+    Ok(runtime.block_on(judge(scene, async |scene| play(scene, &log).await)))
 }
 
 #[tokio::test]
@@ -53,11 +79,9 @@ async fn promises_hold_under_the_printed_roles() -> Result<()> {
         let scene = Scene::open(Some(&cluster), seed, Some(Reach::draw(seed))).await?;
         let [container] = start_pod(&cluster.info, &scene.stage.namespace, "db", ["main"]).await?;
         container.add_script(pod::PROGRAM, "cat")?;
-        scenes.push(report(scene, async |scene| play(scene, &log).await));
+        scenes.push(judge(scene, async |scene| play(scene, &log).await));
     }
-    let reports = String::from_iter(join_all(scenes).await.into_iter().flatten());
-    ensure!(reports.is_empty(), "{reports}");
-    Ok(())
+    Verdict::check_all(join_all(scenes).await)
 }
 
 /// Gives a host the Pod, the store and a recorder.
@@ -81,11 +105,15 @@ pub fn equip(scene: &Scene, witness: Witness, builder: HostBuilder) -> HostBuild
         })
 }
 
-async fn play(scene: &mut Scene, log: &Log) -> Result<()> {
+async fn start(scene: &mut Scene) -> Result<()> {
     for (site, _) in &scene.revisions {
         scene.stage.apply(store::secret(site, true)).await?;
     }
-    scene.start().await?;
+    scene.start().await
+}
+
+async fn play(scene: &mut Scene, log: &Log) -> Result<()> {
+    start(scene).await?;
     for _ in 0..6 {
         disturb(scene);
         Disturbance::draw(&scene.dice).perform(scene).await?;

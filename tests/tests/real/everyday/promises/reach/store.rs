@@ -112,7 +112,7 @@ impl Store {
 
     /// Answers an upload. Every response and every fault echoes the credentials.
     fn upload(&self, subject: &str, presented: String) -> Result<HttpResponse, Fault> {
-        let Witness { journal, host } = &self.witness;
+        let Witness { journal, host, .. } = &self.witness;
         let (sender, now) = (
             (*host, owner_of(&presented).map(str::to_owned)),
             journal.seconds(),
