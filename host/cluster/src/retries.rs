@@ -113,7 +113,7 @@ mod tests {
     #[test]
     fn a_server_can_ask_for_a_longer_delay_up_to_a_limit() {
         assert_eq!(delays(1, 429, "30"), [MAX_BACKOFF; 5]);
-        assert_eq!(delays(1, 429, "31"), []);
-        assert_eq!(delays(1, 500, "1"), []);
+        assert!(delays(1, 429, "31").is_empty());
+        assert!(delays(1, 500, "1").is_empty());
     }
 }

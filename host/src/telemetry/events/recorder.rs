@@ -158,3 +158,42 @@ fn prefix_of(subject: &str) -> String {
         prefix => prefix.to_owned(),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use configurator_apiserver::{ApiServer, ApiServerOptions};
+    use configurator_core::request::ObjectRef;
+    use configurator_store::Store;
+    use kube::api::ListParams;
+
+    use super::*;
+    use crate::clock::VirtualClock;
+
+    #[tokio::test(start_paused = true)]
+    async fn two_hosts_lose_no_event_of_the_same_millisecond() {
+        let options = ApiServerOptions::new(jiff::Timestamp::now);
+        let server = ApiServer::open(Store::memory(), options).await.unwrap();
+        let client = Client::new(server, "default");
+        let now = jiff::Timestamp::now().as_millisecond();
+        let subject = Subject {
+            api_version: "v1".into(),
+            kind: "ConfigMap".into(),
+            key: ObjectRef {
+                namespace: "default".into(),
+                name: "web".into(),
+            },
+            uid: "uid".into(),
+        };
+        for reason in ["One", "Other"] {
+            let clock = Arc::new(VirtualClock::starting_at(Timestamp::from_millis(now)));
+            let event = HostEvent::normal(subject.clone(), reason, "act".into(), "note".into());
+            let mut recorder = Recorder::new(client.clone(), clock);
+            recorder.record(event, None).await.unwrap();
+        }
+        let events = Api::<Event>::default_namespaced(client);
+        let events = events.list(&ListParams::default()).await.unwrap();
+        assert_eq!(events.items.len(), 2);
+    }
+}
