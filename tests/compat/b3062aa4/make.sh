@@ -22,7 +22,7 @@ pack() { tar --create --sort=name --owner=0 --group=0 --numeric-owner --mtime=20
 print_help() {
   echo "\$ configurator${*:+ $*}"
   env -u CONFIGURATOR_MODULE_CACHE "$program" "$@" -h
-  for command in $("$program" "$@" -h | sed -n '/^Commands:/,/^$/s/^  \([a-z-]\+\).*/\1/p'); do
+  for command in $("$program" "$@" -h | sed -n 's/^  \([a-z][a-z-]*\)  \+[A-Z].*/\1/p'); do
     [ "$command" = help ] || print_help "$@" "$command"
   done
 }
