@@ -15,8 +15,11 @@ async fn misbehave(misbehavior: &str) -> Result<String> {
     let world = World::start().await?;
     let mut configurator = scripted("bad", json!({"misbehave": misbehavior}));
     configurator["spec"]["retry"] = json!({"maxAttempts": 1});
-    configurator["spec"]["limits"] =
-        json!({"deadline": "300ms", "memory": "64Mi", "outputSize": "8Mi"});
+    configurator["spec"]["limits"] = json!({"memory": "64Mi", "outputSize": "8Mi"});
+    // On a busy computer, a short deadline would end the other misbehaviors before they reach their own limits.
+    if misbehavior == "loop" {
+        configurator["spec"]["limits"]["deadline"] = json!("300ms");
+    }
     world.apply(&object("web")).await?;
     world.apply(&configurator).await?;
     world

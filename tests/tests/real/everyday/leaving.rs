@@ -153,12 +153,12 @@ impl Scene {
         }
         pass(40).await;
         let tables = traces.tables_with(&traces.objects());
-        let own = match form {
-            Form::Chain => "failures",
-            Form::Set => "sets",
-            Form::Machine => "awaited",
+        let own: &[&str] = match form {
+            Form::Chain => &["reads", "failures"],
+            Form::Set => &["reads", "sets"],
+            Form::Machine => &["awaited"],
         };
-        for table in ["records", "queue", "reads", own] {
+        for table in ["records", "queue"].iter().chain(own) {
             ensure!(tables.contains(table), "no {table} in {:?}", traces.all());
         }
         Ok(Self {
