@@ -27,7 +27,7 @@ pub fn check_histories(seeds: Range<u64>, play: Play) -> Result<()> {
     let first = seeds.clone().map(play).collect::<Result<Vec<_>>>()?;
     let mut differences = String::new();
     for (seed, first) in seeds.rev().zip(first.iter().rev()) {
-        let histories = [first.history.join("\n"), play(seed)?.history.join("\n")];
+        let histories = [first, &play(seed)?].map(without_signatures);
         let diff = similar::TextDiff::from_lines(&histories[0], &histories[1]);
         if let Some(hunk) = diff.unified_diff().iter_hunks().next() {
             let hunk = hunk.to_string();
@@ -37,6 +37,16 @@ pub fn check_histories(seeds: Range<u64>, play: Play) -> Result<()> {
     }
     ensure!(differences.is_empty(), "{differences}");
     Verdict::check_all(first)
+}
+
+/// Returns the history, with each line ending before an AWS signature that a server has echoed. A signature has the real time.
+fn without_signatures(verdict: &Verdict) -> String {
+    let lines = verdict.history.iter().map(|line| {
+        let start = line.split_once(" AWS4-HMAC-SHA256");
+        let start = start.and_then(|(start, _)| start.rsplit_once(' '));
+        start.map_or(line.as_str(), |(start, _time)| start)
+    });
+    Vec::from_iter(lines).join("\n")
 }
 
 /// Returns a runtime in virtual time for one seed, so that the seed inherits no task and no random number.
