@@ -17,8 +17,10 @@ mod leftovers;
 mod listing;
 mod machines;
 mod objects;
+mod predecessors;
 pub(crate) mod related;
 mod releases;
+mod remains;
 mod report;
 mod round_robin;
 mod runs;
@@ -152,6 +154,8 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         cleaning: Cleaning::default(),
         failures: Failures::default(),
         holds: holds::Holds::default(),
+        predecessors: predecessors::Predecessors::default(),
+        remains: remains::Remains::default(),
         reporting: Reporting::new(reports),
         drifts: drifts(&parts),
         parts,
@@ -203,6 +207,8 @@ struct Worker {
     cleaning: Cleaning,
     failures: Failures,
     holds: holds::Holds,
+    predecessors: predecessors::Predecessors,
+    remains: remains::Remains,
     reporting: Reporting,
     /// Yields the owners of store members that another client changed, if the Configurator has sets.
     drifts: Option<BoxStream<'static, ObjectRef>>,
@@ -265,6 +271,7 @@ impl Worker {
         }
         self.tick_commands(now);
         self.tick_listing(now);
+        self.tick_remains(now);
         self.tick_report(now);
     }
 

@@ -3,7 +3,7 @@
 use std::hash::{BuildHasher as _, RandomState};
 use std::time::Duration;
 
-use configurator_core::backoff::spread;
+use configurator_core::backoff::{doubled, spread};
 use http::{Request, Response};
 use kube::Client;
 use kube::client::Body;
@@ -63,7 +63,7 @@ impl Retries {
         {
             return None;
         }
-        let least = INITIAL_BACKOFF * (1 << self.count);
+        let least = doubled(INITIAL_BACKOFF, self.count, MAX_BACKOFF);
         self.count += 1;
         let backoff = least + spread(2 * least, self.seed ^ u64::from(self.count));
         Some(backoff.min(MAX_BACKOFF).max(requested))

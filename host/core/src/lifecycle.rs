@@ -71,6 +71,8 @@ pub struct LedgerEntry {
 pub struct FinalizerState {
     /// True if the object has the finalizer, or is about to get it.
     pub is_placed: bool,
+    /// True if another client has removed the finalizer from the live object. The next run places it again.
+    pub is_lost: bool,
     /// True if the host is about to release the finalizer. Watch events of the object may be stale.
     pub is_releasing: bool,
     /// True if the object had the finalizer when its cleanup became due.
@@ -83,6 +85,7 @@ impl FinalizerState {
     /// The state after the cleanup, until the finalizer is gone.
     pub const RELEASING: Self = Self {
         is_placed: false,
+        is_lost: false,
         is_releasing: true,
         is_due: false,
         is_doubted: false,
@@ -152,8 +155,6 @@ pub enum Occasion {
     LostFinalizer,
     /// A restore has given it another uid.
     Restore,
-    /// Its cleanup has failed, and a new object has its name. The next listing finds the cleanup again.
-    Replacement,
 }
 
 /// The user of an object's name when the object leaves.
@@ -243,7 +244,6 @@ impl<P: Parts> ObjectRecord<P> {
                 // While the ledger has the object, a host may repeat its deletion, and needs the same state and keys.
                 endings.extend(ledger.is_none().then_some(Ending::StoredState));
             }
-            Occasion::Replacement => remains.set.is_orphaning = set.is_orphaning,
         }
         if is_in_use {
             let handles = Handles {
@@ -287,6 +287,7 @@ impl<P: Parts> ObjectRecord<P> {
                 ledger: None,
                 finalizer: FinalizerState {
                     is_placed: false,
+                    is_lost: false,
                     is_releasing: false,
                     is_due: false,
                     is_doubted: false,

@@ -271,6 +271,7 @@ impl<R> Queue<R> {
     pub fn is_settled(&self) -> bool {
         self.is_listed
             && self.objects.values().all(|state| match state.work {
+                Work::Idle if state.failed_cleanup().is_some() => true,
                 Work::Idle => state
                     .live
                     .as_ref()
@@ -440,9 +441,12 @@ impl<R> Queue<R> {
     }
 
     /// Returns the chain of the object's next run, or `None` if it needs no run. Deleted objects come before a live object with the same
-    /// name.
+    /// name, even if their cleanup has failed.
     fn next_chain(&self, key: &ObjectRef) -> Option<Chain> {
         let state = self.objects.get(key)?;
+        if state.failed_cleanup().is_some() {
+            return None;
+        }
         if !state.deleted.is_empty() {
             return self.deletion_chain();
         }

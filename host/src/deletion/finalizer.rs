@@ -104,12 +104,22 @@ impl Finalizer {
             let may_be_stale = (*self.released.lock())
                 .is_some_and(|released| version.is_none_or(|version| version <= released));
             state.is_placed |= !may_be_stale && !state.is_releasing;
+            state.is_lost = false;
         });
     }
 
-    /// Records that the object lacks the finalizer, which `kubectl replace` removes.
-    pub(crate) fn record_missing(&self, uid: &str) {
-        self.states.update(uid, |state| state.is_placed = false);
+    /// Records that the object lacks the finalizer, which `kubectl replace` removes. `was_handled` is true if the object shows that it
+    /// had one before this host watched it.
+    pub(crate) fn record_missing(&self, uid: &str, was_handled: bool) {
+        self.states.open(uid, |state| {
+            let was_placed = std::mem::take(&mut state.is_placed);
+            state.is_lost |= (was_placed || was_handled) && !state.is_releasing;
+        });
+    }
+
+    /// Returns whether another client has removed the finalizer.
+    pub(crate) fn is_lost(&self, uid: &str) -> bool {
+        self.states.get(uid).is_lost
     }
 
     /// Records that the object has the finalizer, and that its cleanup is due.
@@ -193,9 +203,10 @@ impl Finalizer {
             return Ok(false);
         }
         let added = self.add(key, uid, object.read().ok(), mark).await;
-        if added.is_err() {
-            self.record_missing(uid);
-        }
+        self.states.update(uid, |state| match added {
+            Ok(_) => state.is_lost = false,
+            Err(_) => state.is_placed = false,
+        });
         added
     }
 

@@ -442,10 +442,15 @@ impl Effects {
     }
 
     fn is_completed(&self, uid: &str, key: &str) -> bool {
-        self.remember(uid, |memory| memory.completed.contains(key)) == Some(true)
+        self.recall(uid, |memory| memory.completed.contains(key)) == Some(true)
     }
 
-    /// Reads or changes the memory of an object, unless the object has left.
+    /// Reads the memory of an object that has one, or changes it without emptying it.
+    fn recall<R>(&self, uid: &str, read: impl FnOnce(&mut ObjectMemory) -> R) -> Option<R> {
+        (self.memories).update(uid, |memory| memory.as_deref_mut().map(read))?
+    }
+
+    /// Changes the memory of an object, unless the object has left.
     fn remember<R>(&self, uid: &str, change: impl FnOnce(&mut ObjectMemory) -> R) -> Option<R> {
         self.memories.update(uid, |memory| {
             let result = change(memory.get_or_insert_default());

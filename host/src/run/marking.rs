@@ -85,6 +85,18 @@ impl RunContext {
         finalizer.place(key, uid, observed).await
     }
 
+    /// Returns whether the object has the annotation, and its next [mark](Self::mark) replaces the value.
+    pub(super) async fn has_other_mark(
+        &self,
+        RunMember { key, uid, .. }: &RunMember,
+    ) -> Result<bool, Fault> {
+        let seen = self.objects.update(uid, |record| record.mark).flatten();
+        match self.restores.as_ref().filter(|_| seen.is_some()) {
+            Some(restores) => Ok(self.due_mark(&restores.marks, key, uid).await?.is_some()),
+            None => Ok(false),
+        }
+    }
+
     async fn due_mark(
         &self,
         marks: &Marks,

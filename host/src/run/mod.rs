@@ -7,6 +7,7 @@ pub(crate) mod object_records;
 pub(crate) mod object_status;
 pub(crate) mod tick_records;
 
+pub(crate) mod preconditions;
 pub(crate) mod progress;
 mod sending;
 pub(crate) mod slots;

@@ -65,6 +65,21 @@ impl RunContext {
         self.update_status(update, cached).await
     }
 
+    /// Writes the conditions of an object that does not run. Bypasses the cache, whose read would count as a dependency of a run.
+    pub(crate) async fn report_outside_run(
+        &self,
+        configurator: &Configurator,
+        member: &RunMember,
+        progress: &Redacted<Progress>,
+    ) {
+        let update = StatusUpdate::new(configurator, member, None, Some(progress));
+        if update.has_conditions
+            && let Err(fault) = self.update_status(update, None).await
+        {
+            tracing::warn!(object = %member.key, %fault, "cannot write the conditions of a waiting object");
+        }
+    }
+
     async fn update_status(
         &self,
         mut update: StatusUpdate<'_>,
@@ -110,20 +125,36 @@ impl RunContext {
         }
     }
 
-    /// Reads the watched object with this uid. Uses a list, because the ServiceAccount may lack the verb `get`.
+    /// Reads the watched object with this uid.
     pub(crate) async fn read_watched(
         &self,
         key: &ObjectRef,
         uid: &str,
     ) -> Result<Option<DynamicObject>, Fault> {
+        let found = self.read_named(key).await?;
+        Ok(found.filter(|object| object.metadata.uid.as_deref() == Some(uid)))
+    }
+
+    /// Reads the object that has taken the name from the one with this uid. No host handles an object whose kind it cannot list.
+    pub(super) async fn read_successor(
+        &self,
+        key: &ObjectRef,
+        uid: &str,
+    ) -> Result<Option<DynamicObject>, Fault> {
+        match self.read_named(key).await {
+            Err(fault) if matches!(fault.status, Some(403 | 404)) => Ok(None),
+            found => Ok(found?.filter(|object| object.metadata.uid.as_deref() != Some(uid))),
+        }
+    }
+
+    /// Reads the object of the watched kind with this name. Uses a list, because the ServiceAccount may lack the verb `get`.
+    pub(crate) async fn read_named(&self, key: &ObjectRef) -> Result<Option<DynamicObject>, Fault> {
         let api = objects::api_for(self.client.clone(), &self.resource, &key.namespace);
         let found = api
             .list(&ListParams::default().fields(&objects::name_selector(&key.name)))
             .await;
         let found = found.map_err(|error| fault_of(&format!("the object {key}"), false, &error))?;
-        let found = found
-            .into_iter()
-            .find(|object| object.metadata.uid.as_deref() == Some(uid));
+        let found = found.into_iter().next();
         // The items of a list may omit their type.
         Ok(found.map(|object| DynamicObject {
             types: DynamicObject::new("", &self.resource).types,

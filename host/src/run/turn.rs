@@ -261,12 +261,20 @@ impl MachineRun {
         let Some(member) = start.members.first().cloned() else {
             return Err((Finish::Succeeded.into(), None));
         };
-        if let Err(fault) =
-            Box::pin(context.mark(&start.configurator, &member, permit.as_deref())).await
-        {
+        let fences = Permit::fences_of(permit.as_deref());
+        let marking = async {
+            // The mark replaces the only sign that the object is declared new.
+            if context.has_other_mark(&member).await? {
+                (machine_context
+                    .store
+                    .discard_copy(&member.key, &member.uid, fences))
+                .await?;
+            }
+            (context.mark(&start.configurator, &member, permit.as_deref())).await
+        };
+        if let Err(fault) = Box::pin(marking).await {
             return Err((TurnEnd::Ended(end_by_fault(&start, fault)), memory));
         }
-        let fences = Permit::fences_of(permit.as_deref());
         let found = match machine_context
             .store
             .load(&member.key, &member.uid, fences)

@@ -274,8 +274,17 @@ impl Sets {
         self.inventories.exists(&identity(owner, uid)).await
     }
 
+    /// Returns the owner, its uid and the name of each inventory. Returns none without the permission, which the Configurator's status
+    /// reports.
+    pub(crate) async fn inventories(&self) -> Result<Vec<(ObjectRef, String, ObjectRef)>, Fault> {
+        match self.inventories.of_configurator().await {
+            Err(fault) if matches!(fault.status, Some(403 | 404)) => Ok(Vec::new()),
+            found => found,
+        }
+    }
+
     /// Returns whether an owner has a set to inspect. Asks the API only once about an owner that has none.
-    pub(super) async fn is_inspectable(&self, owner: &ObjectRef, uid: &str) -> Result<bool, Fault> {
+    pub(crate) async fn is_inspectable(&self, owner: &ObjectRef, uid: &str) -> Result<bool, Fault> {
         if self.facts.get(uid).lacks_inventory {
             return Ok(false);
         }

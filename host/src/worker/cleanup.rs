@@ -137,8 +137,11 @@ async fn execute(context: &RunContext, cleanup: Cleanup) -> Option<Leftover> {
         if let Err(fault) = &removed {
             tracing::warn!(object = %key, %fault, "a deletion could not be recorded; the host handles it again later");
         }
-        let is_left = context.finalizer.as_ref()?.is_releasing(&uid);
-        if removed.is_ok() {
+        let is_left = match &context.finalizer {
+            Some(finalizer) => finalizer.is_releasing(&uid),
+            None => removed.is_err(),
+        };
+        if removed.is_ok() && context.finalizer.is_some() {
             context.end_retries(&uid);
             // The release may have ended the object's record.
             context.objects.changed.notify_one();

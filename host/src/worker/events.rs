@@ -68,8 +68,8 @@ pub(super) enum WorkerEvent<E> {
     Read(Box<Read>),
     /// The objects that have stored data, with their uids.
     Stored(Vec<(ObjectRef, String)>),
-    /// Another client has removed the finalizer from this deleted object.
-    Released(ObjectRef, String),
+    /// A read about what remains of a deleted object has ended.
+    Remains(Box<super::remains::Finding>),
     /// A run has ended.
     Ended(E),
     /// A watch reported an event for the watched kind.
@@ -209,6 +209,7 @@ impl Worker {
             self.queue.next_deadline(),
             self.commands.next_deadline(),
             self.listing.next_deadline(),
+            self.remains.next_deadline(),
             self.reporting.next_deadline(),
             self.parts.context.writes.loops.next_sweep(),
         ];
@@ -323,7 +324,7 @@ impl Worker {
             WorkerEvent::Verified(command, is_verified) => self.on_verified(&command, is_verified),
             WorkerEvent::Read(read) => self.on_read(*read),
             WorkerEvent::Stored(stored) => self.on_stored(stored),
-            WorkerEvent::Released(key, uid) => self.on_released(&key, &uid),
+            WorkerEvent::Remains(finding) => self.on_finding(*finding),
             WorkerEvent::Ended(ended) => self.on_ended(ended),
             WorkerEvent::Object(event) => {
                 let (scope, event) = *event;

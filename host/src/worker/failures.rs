@@ -7,8 +7,7 @@ use configurator_core::lifecycle::Occasion;
 use configurator_core::plan::Failure;
 use configurator_core::request::{ObjectRef, SinkName};
 
-use super::listing::bounded;
-use super::{MAX_LISTED, Worker, WorkerEvent};
+use super::{MAX_LISTED, Worker};
 use crate::resource::FailureStatus;
 use crate::run::progress::failure_status;
 use crate::telemetry::events::{HostEvent, Subject};
@@ -73,41 +72,13 @@ impl Worker {
             event
         });
         context.end_retries(&uid);
-        self.leave_if_replaced(key, &uid);
         self.failures.clear(key);
-        if configurator.retry.recovers
-            && context.finalizer.is_some()
-            && self.queue.known(key).is_none()
-        {
-            // Whoever removes the finalizer from a deleted object gives up its cleanup.
-            let (key, uid, clock) = (key.clone(), uid.clone(), context.clock.clone());
-            let read = async move {
-                let is_gone = matches!(context.read_watched(&key, &uid).await, Ok(None));
-                let is_released = match &context.sets {
-                    Some(sets) if is_gone => sets.has_inventory(&key, &uid).await != Ok(true),
-                    _ => is_gone,
-                };
-                Ok(is_released.then_some(WorkerEvent::Released(key, uid)))
-            };
-            self.lookups.push(Box::pin(async move {
-                bounded(&clock, read).await.ok().flatten()
-            }));
-        }
+        self.check_failed_cleanup(key);
         let status = failure_status(key, uid, failure, failures, self.now());
         if self.failures.failed.len() >= MAX_LISTED {
             self.failures.failed.pop_front();
         }
         self.failures.failed.push_back(status);
-    }
-
-    /// Gives up the failed cleanup of a deleted object, unless its name is in use again or its next round has begun.
-    pub(super) fn on_released(&mut self, key: &ObjectRef, uid: &str) {
-        if self.queue.failed_cleanup(key) != Some(uid) {
-            return;
-        }
-        tracing::warn!(configurator = %self.parts.configurator.key, object = %key, "no finalizer holds the deleted object; the host gives up its failed cleanup");
-        self.queue.dismiss(key);
-        self.leave(key, uid, Occasion::LostFinalizer, None);
     }
 
     /// Records that a server temporarily refused a run's request or did not respond. Schedules a probe unless the server requested a delay,
@@ -144,13 +115,10 @@ impl Worker {
 
     /// Tries again to remove a finalizer, or starts the deletion of a deselected owner.
     pub(super) fn on_leftover(&mut self, Leftover { key, uid, fault }: Leftover) {
-        if !self
-            .parts
-            .context
-            .finalizer
-            .as_ref()
-            .is_some_and(|finalizer| finalizer.is_releasing(&uid))
-        {
+        let Some(finalizer) = &self.parts.context.finalizer else {
+            return self.on_entry_left();
+        };
+        if !finalizer.is_releasing(&uid) {
             return;
         }
         if fault.is_some() {

@@ -13,7 +13,7 @@ use configurator_core::request::ObjectRef;
 use configurator_core::restore::{self, Claim, Keeps, Verdict};
 use configurator_core::run::RunMember;
 use futures::future::BoxFuture;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::Worker;
 use crate::resource::FailureStatus;
@@ -140,6 +140,7 @@ impl Worker {
         if let Some(known) = self.uid_of(&key).map(str::to_owned) {
             self.release(Occasion::Restore, |uid| uid == known);
         }
+        self.remains.on_restored(&key);
         let message = match object.is_deleting() {
             true => "the object was restored from a backup, so its deletion waits; run `configurator restore` to clean up, or remove its finalizer to keep what it created".to_owned(),
             false => format!(
@@ -185,28 +186,41 @@ impl Worker {
     }
 
     fn announce_hold(&mut self, object: &LazyObject, message: &str) {
-        let (configurator, context) = (self.parts.configurator.clone(), self.parts.context.clone());
         let key = object.key();
-        tracing::warn!(configurator = %configurator.key, object = %key, "{message}");
+        tracing::warn!(configurator = %self.parts.configurator.key, object = %key, "{message}");
         self.warn_about(&key, object.uid(), RESTORED, message.to_owned());
+        let generation = object
+            .to_value()
+            .pointer("/metadata/generation")
+            .and_then(Value::as_i64);
+        let progress = Progress::Restored(message.to_owned());
+        self.write_conditions(&key, object.uid(), generation, progress);
+    }
+
+    /// Writes the conditions of an object that may not run.
+    pub(super) fn write_conditions(
+        &mut self,
+        key: &ObjectRef,
+        uid: &str,
+        generation: Option<i64>,
+        progress: Progress,
+    ) {
+        let (configurator, context) = (self.parts.configurator.clone(), self.parts.context.clone());
         if !configurator.status_conditions {
             return;
         }
-        let generation =
-            json!({"metadata": {"generation": object.to_value().pointer("/metadata/generation")}});
+        let generation = json!({"metadata": {"generation": generation}});
         let member = RunMember {
-            key,
-            uid: object.uid().to_owned(),
+            key: key.clone(),
+            uid: uid.to_owned(),
             object: Document::of(&generation).unwrap_or_else(|_| Document::null()),
             event: WatchEvent::Resync,
             content: ContentDigest::default(),
             scheduled_at: None,
         };
-        let progress = Redacted::outside_run(Progress::Restored(message.to_owned()));
+        let progress = Redacted::outside_run(progress);
         self.lookups.push(Box::pin(async move {
-            if let Err(fault) = context.report_status(&configurator, &member, None, Some(&progress)).await {
-                tracing::warn!(object = %member.key, %fault, "cannot write the conditions of a restored object");
-            }
+            (context.report_outside_run(&configurator, &member, &progress)).await;
             None
         }));
     }

@@ -45,6 +45,7 @@ impl Worker {
                 Ending::Undelivered(_) => {}
                 Ending::AllRecords(entry) => {
                     self.listing.on_cleaned(uid);
+                    self.predecessors.remove(key, uid);
                     if self.holds.contains(key) {
                         // The successor may have waited only for this cleanup.
                         self.listing.request_later(self.now());
@@ -74,13 +75,6 @@ impl Worker {
             self.leave(&key, &uid, occasion, None);
         }
         self.execute(actions);
-    }
-
-    /// Ends the record of a deleted object if the queue has dropped its failed cleanup for a new object with its name.
-    pub(super) fn leave_if_replaced(&mut self, key: &ObjectRef, uid: &str) {
-        if self.queue.uids_of(key).all(|known| known != uid) {
-            self.leave(key, uid, Occasion::Replacement, None);
-        }
     }
 
     /// Gives a run or an inspection a handle to the record of its object.

@@ -26,11 +26,11 @@ const WATCH_TIME: Duration = Duration::from_mins(1);
 
 const RETRY_DELAY: Duration = Duration::from_secs(10);
 
-/// An object that still has the finalizer.
+/// An object that still has the finalizer, or its entry in the ledger.
 pub(crate) struct Leftover {
     pub(crate) key: ObjectRef,
     pub(crate) uid: String,
-    /// The reason why the finalizer could not be removed, or `None` for a deselected owner.
+    /// The reason why either could not be removed, or `None` for a deselected owner.
     pub(crate) fault: Option<Fault>,
 }
 

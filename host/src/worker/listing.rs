@@ -56,9 +56,9 @@ pub(super) struct Listing {
 
 /// The result of a read. Each `scope` is a watched namespace, or empty for all namespaces.
 pub(super) enum Read {
-    /// The previously handled objects. Without a scope, the watches start next.
+    /// The previously handled objects.
     Recorded {
-        scope: Option<String>,
+        then: AfterRecorded,
         failures: u64,
         result: Result<Vec<Recorded>, Fault>,
     },
@@ -81,6 +81,16 @@ pub(super) enum Read {
         event: Box<Event<LazyObject>>,
         result: Result<bool, String>,
     },
+}
+
+/// What waits for the previously handled objects.
+pub(super) enum AfterRecorded {
+    /// The start of the watches.
+    Watch,
+    /// The first result of the listing of this scope.
+    Event(String, Box<Event<LazyObject>>),
+    /// The end of the listing of this scope.
+    Absence(String),
 }
 
 impl Listing {
@@ -160,7 +170,7 @@ impl Worker {
         let namespaces = self.watched_namespaces(self.parts.is_namespaced);
         self.listing.reset(namespaces);
         // Read the ledger before the first run needs it, so that the host records nothing twice.
-        self.read_recorded(None, 0);
+        self.read_recorded(AfterRecorded::Watch, 0);
     }
 
     pub(super) fn tick_listing(&mut self, now: Timestamp) {
@@ -192,6 +202,10 @@ impl Worker {
                 return;
             }
         };
+        if self.needs_ledger_before(scope, &event) {
+            let then = AfterRecorded::Event(scope.to_owned(), Box::new(event));
+            return self.read_recorded(then, 0);
+        }
         if let Event::InitApply(object) | Event::Apply(object) | Event::Delete(object) = &event {
             if self.excludes(object) {
                 return;
@@ -209,6 +223,7 @@ impl Worker {
 
     /// Applies an event, unless its object may have been restored.
     fn screen_event(&mut self, scope: &str, event: Event<LazyObject>) {
+        self.follow_predecessors(&event);
         match &event {
             Event::Init => {
                 if let Some(detector) = &self.parts.context.restores {
@@ -303,7 +318,7 @@ impl Worker {
         let (object, appeared_at) = match event {
             Event::Init => return self.queue.list(scope),
             Event::InitDone if self.listing.states.are_listed() => {
-                return self.read_recorded(Some(scope.to_owned()), 0);
+                return self.read_recorded(AfterRecorded::Absence(scope.to_owned()), 0);
             }
             Event::InitDone => return self.confirm_absence(scope.to_owned()),
             Event::Delete(object) => {
@@ -331,6 +346,7 @@ impl Worker {
         let is_lost = self.follow_finalizer(&object, false);
         let actions = self.observe(object, appeared_at);
         self.execute(actions);
+        self.check_failed_cleanup(&key);
         if is_lost && self.parts.context.sets.is_some() {
             self.on_members(key.clone());
         }
@@ -349,24 +365,19 @@ impl Worker {
                 result,
             } => self.on_examined(&scope, *event, result),
             Read::Recorded {
-                scope,
+                then,
                 failures,
                 result,
             } => match result {
                 Ok(mut recorded) => {
                     recorded.retain(|(_, uid, _)| !forgotten.contains(uid));
-                    (self.listing.recorded, self.listing.ledger_error) =
-                        (self.adopt(recorded), None);
-                    match scope {
-                        Some(scope) => self.confirm_absence(scope),
-                        None => self.watch_objects(),
-                    }
+                    self.on_recorded(recorded, then);
                 }
                 Err(fault) => {
                     tracing::warn!(configurator = %self.parts.configurator.key, %fault, "the ledger cannot be read; the host retries");
                     let sink = fault.kind.sink().unwrap_or(SinkName::Kubernetes);
                     self.listing.ledger_error = Some((sink, fault.message));
-                    self.read_recorded(scope, failures + 1);
+                    self.read_recorded(then, failures + 1);
                     self.report();
                 }
             },
@@ -401,6 +412,23 @@ impl Worker {
         }
     }
 
+    fn on_recorded(&mut self, recorded: Vec<Recorded>, then: AfterRecorded) {
+        (self.listing.recorded, self.listing.ledger_error) = (self.adopt(recorded), None);
+        match then {
+            AfterRecorded::Watch => {
+                if self.cleans_up_by_ledger() {
+                    self.predecessors.replace("", &self.listing.recorded);
+                }
+                self.watch_objects();
+            }
+            AfterRecorded::Event(scope, event) => {
+                self.predecessors.replace(&scope, &self.listing.recorded);
+                self.on_event(&scope, Ok(*event));
+            }
+            AfterRecorded::Absence(scope) => self.confirm_absence(scope),
+        }
+    }
+
     /// Remembers the entries of the ledger that this host is responsible for, and returns all objects once.
     fn adopt(&self, recorded: Vec<Recorded>) -> Objects {
         let mut seen = BTreeSet::new();
@@ -415,7 +443,8 @@ impl Worker {
 
     /// Starts to read the previously handled objects, which may since have been deleted or deselected. The worker retries until the read
     /// succeeds, because it cannot detect missing objects without this list.
-    fn read_recorded(&mut self, scope: Option<String>, failures: u64) {
+    fn read_recorded(&mut self, then: AfterRecorded, failures: u64) {
+        let is_first = matches!(then, AfterRecorded::Watch);
         let name = format!("the worker of {}", self.parts.configurator.key);
         let heartbeat = self.parts.tasks.liveness().heartbeat(name);
         let configurator = self.parts.configurator.clone();
@@ -428,7 +457,7 @@ impl Worker {
             let read = async {
                 if let Some(detector) = &context.restores
                     && restore::is_sealed(&configurator)
-                    && scope.is_none()
+                    && is_first
                 {
                     context.origins.load().await?;
                     context.origins.refresh_key(&detector.key).await?;
@@ -439,7 +468,7 @@ impl Worker {
                 if let Some(ticks) = context
                     .ticks
                     .as_ref()
-                    .filter(|ticks| ticks.is_enabled() && scope.is_none())
+                    .filter(|ticks| ticks.is_enabled() && is_first)
                 {
                     ticks.load(context.clock.now()).await?;
                 }
@@ -460,7 +489,7 @@ impl Worker {
             };
             let result = heartbeat.step(read).await;
             Read::Recorded {
-                scope,
+                then,
                 failures,
                 result,
             }
@@ -551,6 +580,7 @@ impl Worker {
             if !std::mem::replace(&mut self.listing.is_listed, true) {
                 self.sweep();
             }
+            self.search_ownerless();
             self.deliver_all();
         }
     }

@@ -232,8 +232,14 @@ impl Worker {
             Some(tracker) if object.has_finalizer(&finalizer) => {
                 tracker.record_placed(object.uid(), object.version())
             }
-            Some(tracker) => tracker.record_missing(object.uid()),
-            None => {}
+            Some(tracker) if !self.parts.configurator.has_namespace_sets() => {
+                let is_new_here = self.uid_of(&object.key()) != Some(object.uid());
+                let is_marked = (context.restores.as_ref()).is_some_and(|restores| {
+                    (object.annotation(&restores.marks.annotation)).starts_with(object.uid())
+                });
+                tracker.record_missing(object.uid(), is_new_here && is_marked);
+            }
+            _ => {}
         }
         context.writes.loops.on_event(&object, false);
         let ticks = self.past_ticks(&object, appeared_at.is_some());
@@ -253,13 +259,7 @@ impl Worker {
                     appeared_at,
                     ..observed
                 };
-                let failed = (self.queue.failed_cleanup(&observed.key))
-                    .map(|uid| (observed.key.clone(), uid.to_owned()));
-                let actions = self.queue.observe_with(observed, ticks, now);
-                if let Some((key, uid)) = failed {
-                    self.leave_if_replaced(&key, &uid);
-                }
-                actions
+                self.queue.observe_with(observed, ticks, now)
             }
             Err(error) => {
                 tracing::warn!(configurator = %self.parts.configurator.key, %error, "the host skips an object");

@@ -108,7 +108,7 @@ impl Worker {
         let mut counts = self.queue.counts();
         let held = self.held().count();
         counts.objects += held;
-        counts.failed += held;
+        counts.failed += held + self.ownerless().count();
         self.parts.context.series.restored(held);
         let delayed = match counts.delayed {
             0 => Vec::new(),
@@ -129,6 +129,7 @@ impl Worker {
             failures: self
                 .held()
                 .chain(self.failures.failed())
+                .chain(self.ownerless())
                 .take(MAX_LISTED)
                 .cloned()
                 .collect(),

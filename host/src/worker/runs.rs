@@ -354,8 +354,8 @@ impl Worker {
         self.doubt_unwatched(&run);
         let context = self.parts.context.clone();
         let slot = Slot::new(ticket, is_suspect, self.runs.slot_events.clone());
-        let members = run.members().to_vec();
-        self.spawn(ticket, members, |permit| {
+        let (members, attempt) = (run.members().to_vec(), (run.chain(), run.attempts()));
+        self.spawn(ticket, members, attempt, |permit| {
             let driving = drive(context, run, step, permit, None, slot.enter());
             let report = driving.map(|outcome| RunReport {
                 outcome: outcome.map(|run| PausedWork::Run(Box::new(run))),
@@ -381,7 +381,7 @@ impl Worker {
         let cause = self.cause(&members);
         let stop = self.stop.clone();
         let slot = Slot::new(ticket, is_suspect, self.runs.slot_events.clone());
-        self.spawn(ticket, members, |permit| {
+        self.spawn(ticket, members, (start.chain, start.attempts), |permit| {
             let parts = TurnParts {
                 cause,
                 origin,
@@ -402,6 +402,7 @@ impl Worker {
         &mut self,
         ticket: Ticket,
         members: Vec<RunMember>,
+        attempt: (Chain, Attempts),
         driving: impl FnOnce(Option<Arc<Permit>>) -> BoxFuture<'static, RunReport>,
     ) {
         let claim = self.parts.claim.as_ref();
@@ -428,6 +429,7 @@ impl Worker {
         };
         let members = (self.runs.running.get(&ticket)).map_or(&[][..], |running| &running.members);
         let driving = self.recording_ticks(members, permit.as_ref(), driving(permit.clone()));
+        let driving = self.after_preconditions(members, attempt, permit.as_ref(), driving);
         let driving = self.after_inspection(members, driving);
         let driving = std::panic::AssertUnwindSafe(driving).catch_unwind();
         let task_permit = permit.clone();

@@ -133,14 +133,10 @@ fn a_successor_keeps_its_reads_and_a_returning_object_its_commands() {
 
 #[test]
 fn stored_state_goes_only_if_no_host_repeats_the_cleanup() {
-    let unrecorded = || ObjectRecord {
+    let unrecorded = ObjectRecord {
         ledger: None,
         ..full()
     };
-    let (_, endings) = unrecorded().leave(Occasion::LostFinalizer, WITH_FINALIZER);
+    let (_, endings) = unrecorded.leave(Occasion::LostFinalizer, WITH_FINALIZER);
     assert!(endings.contains(&Ending::StoredState));
-
-    let (record, endings) = unrecorded().leave(Occasion::Replacement, WITH_FINALIZER);
-    assert_eq!(endings, [Ending::Set, Ending::Reads]);
-    assert!(record.set.is_orphaning);
 }

@@ -12,7 +12,7 @@ impl ObjectState {
             .chain(self.failed_cleanup())
     }
 
-    fn failed_cleanup(&self) -> Option<&str> {
+    pub(super) fn failed_cleanup(&self) -> Option<&str> {
         self.recovery.as_ref()?.deleted_uid()
     }
 

@@ -145,6 +145,7 @@ impl<R> Queue<R> {
             self.change_guard(&key, |guard| guard.on_change(now));
         }
         let event = self.update(observed);
+        self.drop_needless_cleanup(&key);
         if let Some((since, uid)) = deleting
             && self
                 .live_mut(&key)
@@ -212,6 +213,7 @@ impl<R> Queue<R> {
         let failed = names.filter(|key| self.failed_cleanup(key).is_some_and(&is_released));
         for key in Vec::from_iter(failed.cloned()) {
             self.dismiss(&key);
+            self.wake(&key, now);
         }
         let keys: Vec<ObjectRef> = self
             .objects
@@ -234,7 +236,10 @@ impl<R> Queue<R> {
             };
             state.deleted.retain(|deleted| !is_released(&deleted.uid));
             let live = state.live.take_if(|live| is_released(&live.uid));
-            if live.is_some() && std::mem::take(&mut state.is_failed) {
+            if live.is_some()
+                && state.failed_cleanup().is_none()
+                && std::mem::take(&mut state.is_failed)
+            {
                 self.actions.push(Action::Recover { key: key.clone() });
             }
             if !matches!(state.work, Work::Running(_)) {
@@ -274,15 +279,15 @@ impl<R> Queue<R> {
             .objects
             .entry(observed.key)
             .or_insert_with(|| Box::new(ObjectState::empty()));
+        // An early resync stays due if the change starts no run.
+        let starts_run = self.configurator.watch.starts_run(WatchEvent::Modified)
+            || observed.deleting_since.is_some();
+        if (state.live.as_ref()).is_none_or(|live| starts_run && live.content != observed.content) {
+            state.end_live_recovery();
+        }
         match &mut state.live {
             Some(live) => {
                 if live.content != observed.content {
-                    // An early resync stays due if the change starts no run.
-                    if self.configurator.watch.starts_run(WatchEvent::Modified)
-                        || observed.deleting_since.is_some()
-                    {
-                        state.recovery = None;
-                    }
                     live.retry_state = RetryState::default();
                 }
                 live.awaited
@@ -293,7 +298,6 @@ impl<R> Queue<R> {
                 WatchEvent::Modified
             }
             vacant => {
-                state.recovery = None;
                 let is_canary = canary.is_some_and(|canary| canary.contains(&observed.uid));
                 *vacant = Some(LiveObject {
                     is_canary,
@@ -335,7 +339,7 @@ impl<R> Queue<R> {
         let Some(live) = state.live.take_if(|live| live.uid == uid) else {
             return;
         };
-        if std::mem::take(&mut state.is_failed) {
+        if state.failed_cleanup().is_none() && std::mem::take(&mut state.is_failed) {
             self.actions.push(Action::Recover { key: key.clone() });
         }
         let was_running = matches!(state.work, Work::Running(_));
@@ -388,13 +392,14 @@ impl<R> Queue<R> {
             .objects
             .entry(key.clone())
             .or_insert_with(|| Box::new(ObjectState::empty()));
-        state.recovery = None;
+        state.end_live_recovery();
         state.deleted.push_back(DeletedObject {
             uid,
             object,
             content,
             retry_state: RetryState::default(),
         });
+        self.drop_needless_cleanup(key);
         self.wake(key, now);
     }
 

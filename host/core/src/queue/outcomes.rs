@@ -272,7 +272,11 @@ impl<R> Queue<R> {
 
     fn retry_state_mut(&mut self, member: &RunMember) -> Option<&mut RetryState> {
         let state = self.objects.get_mut(&member.key)?;
-        if let Some(deleted) = state.deleted.front_mut() {
+        if let Some(deleted) = state
+            .deleted
+            .front_mut()
+            .filter(|deleted| deleted.uid == member.uid)
+        {
             return Some(&mut deleted.retry_state);
         }
         state.live.as_mut().map(|live| &mut live.retry_state)
@@ -390,7 +394,7 @@ impl<R> Queue<R> {
         if state
             .live
             .as_ref()
-            .is_none_or(|live| live.uid == member.uid)
+            .is_none_or(|live| live.uid == member.uid || live.completed.is_none())
             && std::mem::take(&mut state.is_failed)
         {
             self.actions.push(Action::Recover {
@@ -473,8 +477,13 @@ impl<R> Queue<R> {
         if let Some(retry_state) = self.retry_state_mut(member) {
             retry_state.failures = attempts.failures;
         }
+        // A listing can reveal a deleted namesake while the live object runs.
         if let Some(state) = self.objects.get_mut(&member.key)
-            && let (true, Some(live)) = (state.deleted.is_empty(), &mut state.live)
+            && state
+                .deleted
+                .iter()
+                .all(|deleted| deleted.uid != member.uid)
+            && let Some(live) = &mut state.live
         {
             live.pending.get_or_insert(member.event);
         }
@@ -527,6 +536,7 @@ impl<R> Queue<R> {
             failure,
             failures,
         });
+        self.drop_needless_cleanup(&member.key);
         if resync && let Some(period) = period {
             self.resync(&member.key, period, now);
         }

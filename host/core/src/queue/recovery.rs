@@ -18,7 +18,8 @@ pub(super) struct Recovery {
     /// The number of early resyncs so far.
     rounds: u32,
     timer: Option<TimerKey>,
-    /// The deleted object whose cleanup failed. It waits here, so that it does not hold up a new object with its name.
+    /// The deleted object whose cleanup failed. Nothing else runs under its name, because a late cleanup could destroy what a new object
+    /// has set up.
     deleted: Option<DeletedObject>,
 }
 
@@ -36,9 +37,14 @@ impl ObjectState {
             .is_some_and(|recovery| self.is_failed || recovery.rounds > 0)
     }
 
-    /// Ends the early resyncs. Keeps the `deleted` object for a retry that a user requests, unless its name is in use again.
+    /// Ends the early resyncs of the live object. Those of a failed cleanup continue.
+    pub(super) fn end_live_recovery(&mut self) {
+        self.recovery.take_if(|recovery| recovery.deleted.is_none());
+    }
+
+    /// Ends the early resyncs. Keeps the `deleted` object for a retry that a user requests.
     pub(super) fn await_retry(&mut self, deleted: Option<DeletedObject>) {
-        self.recovery = (deleted.is_some() && self.live.is_none()).then(|| {
+        self.recovery = deleted.is_some().then(|| {
             Box::new(Recovery {
                 deleted,
                 ..Recovery::default()
@@ -49,7 +55,7 @@ impl ObjectState {
     /// Ends the early resyncs, and makes a failed cleanup due again.
     pub(super) fn start_retry(&mut self) {
         if let Some(deleted) = self.recovery.take().and_then(|recovery| recovery.deleted) {
-            self.deleted.push_back(DeletedObject {
+            self.deleted.push_front(DeletedObject {
                 retry_state: RetryState::default(),
                 ..deleted
             });
@@ -91,6 +97,36 @@ impl<R> Queue<R> {
         self.forget_empty(key);
     }
 
+    /// Queues what has waited under this name for a cleanup that was [dismissed](Self::dismiss).
+    #[doc(hidden)]
+    pub fn resume_name(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
+        self.wake(key, now);
+        self.finish_call(now)
+    }
+
+    /// Drops a failed cleanup that must not hold its name: the object is selected again, or the run was only for the event `Deleted`.
+    pub(super) fn drop_needless_cleanup(&mut self, key: &ObjectRef) {
+        let Some(state) = self.objects.get_mut(key) else {
+            return;
+        };
+        let Some(failed) = state.failed_cleanup().map(str::to_owned) else {
+            return;
+        };
+        let mut others = (state.live.iter().map(|live| &live.uid))
+            .chain(state.deleted.iter().map(|deleted| &deleted.uid))
+            .peekable();
+        if others.peek().is_none() {
+            return;
+        }
+        if others.any(|other| *other == failed) {
+            state.recovery = None;
+        } else if !self.configurator.handles_deletion() {
+            state.recovery = None;
+            let key = key.clone();
+            self.actions.push(Action::Forget { key, uid: failed });
+        }
+    }
+
     /// Schedules an early resync, or the next attempt to clean up after the `deleted` object.
     pub(super) fn schedule_recovery(
         &mut self,
@@ -103,8 +139,6 @@ impl<R> Queue<R> {
             return;
         };
         let longest = match (&state.live, &deleted) {
-            // A late cleanup could destroy what the new object with this name has set up.
-            (Some(_), Some(_)) => return,
             (Some(live), None) if !live.is_deleting => policy.max_resync_delay,
             _ => policy.max_delay.max(FIRST_DELAY),
         };
@@ -144,7 +178,7 @@ impl<R> Queue<R> {
         recovery.timer = None;
         recovery.rounds = recovery.rounds.saturating_add(1);
         match (recovery.deleted.take(), state.work, &mut state.live) {
-            (Some(deleted), ..) => state.deleted.push_back(DeletedObject {
+            (Some(deleted), ..) => state.deleted.push_front(DeletedObject {
                 retry_state: RetryState::default(),
                 ..deleted
             }),

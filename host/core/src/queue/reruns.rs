@@ -96,7 +96,9 @@ impl<R> Queue<R> {
 
     /// Immediately retries this object.
     fn retry_now(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
-        if let Some(live) = self.live_mut(key) {
+        if self.failed_cleanup(key).is_none()
+            && let Some(live) = self.live_mut(key)
+        {
             live.retry_state = RetryState::default();
             live.completed = None;
             live.pending = None;

@@ -187,7 +187,10 @@ impl Loops {
             detector.sweep(now);
             suspects.retain(|key, suspect| {
                 suspect.contended_until.take_if(|until| *until <= now);
-                detector.is_traced(key) || suspect.contended_until.is_some() || is_looping(key)
+                detector.is_traced(key)
+                    || suspect.redactor.is_some()
+                    || suspect.contended_until.is_some()
+                    || is_looping(key)
             });
         }
         is_due

@@ -81,7 +81,7 @@ impl Effects {
         own: RunKey,
     ) -> Result<Option<RunKey>, Fault> {
         let chosen = self
-            .remember(&member.uid, |memory| Some(memory.run_key.as_ref()?.chosen))
+            .recall(&member.uid, |memory| Some(memory.run_key.as_ref()?.chosen))
             .flatten();
         if let Some(chosen) = chosen.filter(|chosen| chosen.own == own) {
             return Ok(Some(chosen.used));
@@ -160,11 +160,15 @@ impl Effects {
                 ended.push((uid.to_owned(), record));
             }
         };
+        let mut had_key = false;
         for RunMember { uid, .. } in run.members() {
-            self.remember(uid, |memory| end(uid, memory));
+            self.recall(uid, |memory| {
+                had_key |= memory.run_key.is_some();
+                end(uid, memory);
+            });
         }
         // An object that has left the batch would bring the key back to those that succeeded.
-        if run.configurator().batch.is_some() && !run.members().is_empty() {
+        if run.configurator().batch.is_some() && had_key {
             self.memories.update_all(|uid, memory| {
                 if let Some(memory) = memory
                     && (memory.run_key.as_ref()).is_some_and(|stored| stored.run_id == run.id())

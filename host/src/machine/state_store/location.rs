@@ -5,13 +5,15 @@ use configurator_core::configurator::StateLocation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
-use kube::api::{Api, ApiResource, DynamicObject, PatchParams};
+use configurator_core::restore::{self, Claim};
+use kube::api::{Api, ApiResource, DynamicObject, Patch, PatchParams};
 use serde_json::{Map, Value, json};
 
-use super::{SaveOutcome, StateHandle, StateStore};
+use super::{LoadedState, SaveOutcome, StateHandle, StateStore};
 use crate::cluster::faults::{fault_of, is_uid_mismatch};
 use crate::cluster::race::Race;
 use crate::objects;
+use crate::sinks::configstore::Fence;
 
 /// The retry limit for a write that conflicts with another write to the object.
 const MAX_CONFLICTS: usize = 10;
@@ -175,6 +177,58 @@ impl StateStore {
                 written
             }
         }
+    }
+
+    /// Removes the state that came with the status of an object that is declared new, or is a copy of another object.
+    pub(crate) async fn discard_copy(
+        &self,
+        key: &ObjectRef,
+        uid: &str,
+        fences: &[Fence],
+    ) -> Result<(), Fault> {
+        let StateLocation::Status {
+            phase,
+            state,
+            memento,
+        } = &self.location
+        else {
+            return Ok(());
+        };
+        let LoadedState::Untrusted(handle, _) = self.load(key, uid, fences).await? else {
+            return Ok(());
+        };
+        let annotations = handle.object.pointer("/metadata/annotations");
+        let mark =
+            annotations.and_then(|all| all.get(restore::annotation(&self.configurator))?.as_str());
+        // An object with a record has run here, so its state was changed, not copied.
+        if handle.recorded.is_some()
+            || mark.is_none_or(|mark| Claim::parse(mark, key) != Claim::New)
+        {
+            return Ok(());
+        }
+        let mut patch = json!({"metadata": {"uid": uid, "resourceVersion": handle.version}});
+        for path in [phase, state, memento] {
+            set_value_at(&mut patch, path, Value::Null);
+        }
+        let params = PatchParams {
+            field_manager: Some(field_manager::HOST.to_owned()),
+            ..PatchParams::default()
+        };
+        let api = objects::api_for(self.client.clone(), &self.resource, &key.namespace);
+        let write = self.cache.begin_write(&self.resource, key, None);
+        let (name, patch) = (objects::path_segment(&key.name), Patch::Merge(&patch));
+        match api.patch_status(&name, &params, &patch).await {
+            Ok(object) => write.finish_at(&object.metadata.resource_version.unwrap_or_default()),
+            Err(error) => {
+                write.fail(&error);
+                return Err(fault_of(
+                    &format!("the copied state of {key}"),
+                    true,
+                    &error,
+                ));
+            }
+        }
+        Ok(())
     }
 
     pub(super) fn config_maps(&self, key: &ObjectRef) -> Api<DynamicObject> {

@@ -80,6 +80,24 @@ impl InventoryStore {
             .collect())
     }
 
+    /// Returns the owner, its uid and the name of each inventory of this Configurator. Checks no seal.
+    pub(crate) async fn of_configurator(
+        &self,
+    ) -> Result<Vec<(ObjectRef, String, ObjectRef)>, Fault> {
+        let selector = format!("{CONFIGURATOR}={}", self.configurator.uid);
+        let heads = self.select_heads(&self.configurator.namespace, &selector);
+        let heads = heads.await?.into_iter();
+        Ok(heads
+            .map(|head| {
+                (
+                    owner_of(&head.spec),
+                    head.spec.owner.uid.clone(),
+                    key_of(&head),
+                )
+            })
+            .collect())
+    }
+
     /// Returns whether a page exists and has these uids.
     pub(crate) async fn belongs_to(
         &self,

@@ -104,8 +104,7 @@ async fn a_lost_finalizer_leaves_nothing(form: Form) -> Result<()> {
 }
 
 async fn a_restore_leaves_nothing(form: Form) -> Result<()> {
-    // The conditions of a held Site would count as reads under the name that it shares with its predecessor.
-    let scene = Scene::start(form, json!({"statusConditions": false})).await?;
+    let scene = Scene::start(form, json!({})).await?;
     let objects = scene.traces.objects();
     // The host misses the replacement, as it does if someone restores the cluster under it.
     scene.tap.faults.send_modify(|faults| faults.lagging = !0);

@@ -15,6 +15,7 @@ mod releases;
 mod replacements;
 mod stage;
 mod statuses;
+mod successors;
 mod traces;
 
 use std::time::Duration;

@@ -188,7 +188,7 @@ fn a_retry_or_resync_after_a_failed_deletion_runs_the_deletion_again() {
 }
 
 #[test]
-fn a_retry_repeats_the_cleanup_of_an_object_that_is_gone_unless_its_name_is_in_use() {
+fn a_retry_repeats_the_cleanup_of_an_object_that_is_gone_unless_it_is_selected_again() {
     for (kind, recovers, wait) in [
         (FaultKind::OutcomeUnknown, true, 600_000),
         (FaultKind::RetryExceedLimit, true, 0),
@@ -249,5 +249,70 @@ fn a_deletion_ends_a_hot_loop() {
         loop ns/a: true
         loop ns/a: false
         start Deletion a:Deleted after 0 failures
+    "#]]);
+}
+
+/// Returns a queue in which the cleanup after `a` has failed, and another object has taken the name.
+fn with_waiting_successor(configurator: Configurator) -> Harness {
+    let failed = Finish::Failed {
+        failure: failure(FaultKind::RetryExceedLimit),
+        failures: 1,
+    };
+    let mut harness = Harness::listed(configurator);
+    harness.observe("a", 1).succeed("a").gone("a");
+    harness.end("a", failed).text.clear();
+    harness.observe_with_uid("a", "other", 1);
+    harness
+}
+
+#[test]
+fn a_failed_cleanup_holds_its_name_until_it_succeeds_or_is_dismissed() {
+    let mut recovering = configurator();
+    recovering.retry.recovers = true;
+    let mut harness = with_waiting_successor(recovering.clone());
+    harness.observe_with_uid("a", "other", 2).check(expect![""]);
+    assert!(harness.queue.is_settled() && harness.queue.counts().failed == 1);
+    harness.wait(10_000).succeed("a").check(expect![[r#"
+        start Deletion a:Deleted after 0 failures
+        forget a-uid
+        recover ns/a
+        start Phases a:Added after 0 failures
+    "#]]);
+
+    let mut harness = with_waiting_successor(recovering);
+    harness.queue.dismiss(&key("a"));
+    let actions = harness.queue.resume_name(&key("a"), harness.now);
+    harness
+        .record(actions)
+        .succeed("a")
+        .wait(600_000)
+        .check(expect![[r#"
+        start Phases a:Added after 0 failures
+    "#]]);
+}
+
+#[test]
+fn a_failed_run_for_the_event_deleted_holds_no_name() {
+    let mut plain = configurator();
+    plain.deletion.phases.clear();
+    plain.watch.events.push(WatchEvent::Deleted);
+    with_waiting_successor(plain).check(expect![[r#"
+        forget a-uid
+        start Phases a:Added after 0 failures
+    "#]]);
+}
+
+#[test]
+fn a_retry_survives_a_cleanup_that_a_listing_reveals_during_the_run() {
+    let mut harness = Harness::new(configurator());
+    harness.queue.list("");
+    harness.observe("a", 1);
+    let recorded = vec![(key("a"), "earlier".to_owned())];
+    harness.queue.listed("", recorded, true, harness.now);
+    harness.end("a", restart(1)).text.clear();
+    harness.wait(600_000).succeed("a").check(expect![[r#"
+        start Deletion a:Deleted after 0 failures
+        forget earlier
+        start Phases a:Added after 1 failures
     "#]]);
 }

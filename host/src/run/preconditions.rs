@@ -1,0 +1,245 @@
+//! What must hold before a run starts: its objects have the finalizers that they lost, and no namesake's cleanup can undo the run.
+//!
+//! With a ledger, a name is free before its cleanup has ended, and its next object can belong to another host. The cleanup and the new
+//! object therefore each write their own entry first, and then look for the other's. At least one of them finds it, and gives way.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use configurator_core::configurator::Configurator;
+use configurator_core::document::Document;
+use configurator_core::fault::{Fault, FaultKind, Reaction};
+use configurator_core::plan::Failure;
+use configurator_core::request::ObjectRef;
+use configurator_core::retry::{self, Attempts, Decision, RetryVerdict};
+use configurator_core::run::{Finish, RunEnd, RunMember, RunOutcome, host_failure};
+use parking_lot::Mutex;
+
+use super::driver::{PausedWork, RunContext, RunReport};
+use super::progress::Progress;
+use crate::records::ledger::Ledger;
+use crate::shards::Permit;
+use crate::telemetry::events::{HostEvent, Subject};
+use crate::telemetry::redaction::Redacted;
+
+/// The reason of the Event about a cleanup that the host has given up.
+pub(crate) const CLEANUP_SKIPPED: &str = "CleanupSkipped";
+
+/// The other objects with the name of an object in a run.
+pub(crate) enum Namesakes {
+    /// The uids of deleted objects whose cleanup may be pending.
+    Earlier(Vec<String>),
+    /// The object that may have taken the name of a deleted one.
+    Later(Successor),
+}
+
+pub(crate) enum Successor {
+    /// The queue has it, under this uid.
+    Known(String),
+    /// Another host may have one.
+    Unknown,
+}
+
+/// The reason why a run does not start.
+enum Obstacle {
+    /// The ledger has a predecessor with this uid.
+    PendingCleanup(String),
+    /// The successor with this uid has begun.
+    Superseded(String),
+    Fault(Fault),
+}
+
+impl From<Fault> for Obstacle {
+    fn from(fault: Fault) -> Self {
+        Self::Fault(fault)
+    }
+}
+
+pub(crate) struct Preconditions {
+    pub(crate) context: Arc<RunContext>,
+    pub(crate) configurator: Arc<Configurator>,
+    pub(crate) members: Vec<RunMember>,
+    /// One item for each member.
+    pub(crate) namesakes: Vec<Option<Namesakes>>,
+    /// The predecessors that the worker knows. The check removes those that are done.
+    pub(crate) predecessors: Arc<Mutex<BTreeSet<(ObjectRef, String)>>>,
+    pub(crate) attempts: Attempts,
+    pub(crate) jitter: u64,
+    pub(crate) permit: Option<Arc<Permit>>,
+}
+
+/// Returns the status message of an object whose predecessor has this uid.
+pub(crate) fn awaits_cleanup(predecessor: &str) -> String {
+    format!(
+        "the object waits for the cleanup of the deleted object with its name (uid {predecessor})"
+    )
+}
+
+impl Preconditions {
+    /// Returns the report of a run that must not start.
+    pub(crate) async fn check(self) -> Option<RunReport> {
+        for (member, namesakes) in self.members.iter().zip(&self.namesakes) {
+            if let Err(obstacle) = self.check_one(member, namesakes.as_ref()).await {
+                let end = RunEnd::Finished(self.give_way(member, obstacle).await);
+                let paused = PausedWork::Turn(self.attempts);
+                return Some(RunReport {
+                    outcome: RunOutcome::new(end, paused, self.members.clone()),
+                    memory: None,
+                    awaited: Vec::new(),
+                });
+            }
+        }
+        None
+    }
+
+    async fn check_one(
+        &self,
+        member: &RunMember,
+        namesakes: Option<&Namesakes>,
+    ) -> Result<(), Obstacle> {
+        self.restore_finalizer(member).await?;
+        match (&self.context.ledger, namesakes) {
+            (Some(ledger), Some(Namesakes::Earlier(earlier))) => {
+                // An entry that the object wrote while it waits would cancel the cleanup.
+                find_pending(ledger, earlier).await?;
+                self.record(ledger, member).await?;
+                find_pending(ledger, earlier).await?;
+                let mut known = self.predecessors.lock();
+                for uid in earlier {
+                    known.remove(&(member.key.clone(), uid.clone()));
+                }
+                Ok(())
+            }
+            (Some(ledger), Some(Namesakes::Later(successor))) => {
+                let successor = match successor {
+                    Successor::Known(uid) => Some(uid.clone()),
+                    Successor::Unknown => {
+                        self.record(ledger, member).await?;
+                        let found = self.context.read_successor(&member.key, &member.uid);
+                        found.await?.and_then(|found| found.metadata.uid)
+                    }
+                };
+                match successor {
+                    Some(uid) if ledger.find(&uid).await?.is_some() => {
+                        Err(Obstacle::Superseded(uid))
+                    }
+                    _ => Ok(()),
+                }
+            }
+            _ => Ok(()),
+        }
+    }
+
+    async fn record(&self, ledger: &Ledger, member: &RunMember) -> Result<(), Fault> {
+        let object = [(member.key.clone(), member.uid.clone())];
+        let fences = Permit::fences_of(self.permit.as_deref());
+        ledger.record(&object, fences).await
+    }
+
+    /// Places a lost finalizer now, because the run may have no effect that would place it.
+    async fn restore_finalizer(&self, member: &RunMember) -> Result<(), Fault> {
+        let finalizer = self.context.finalizer.as_ref();
+        let Some(finalizer) = finalizer.filter(|finalizer| finalizer.is_lost(&member.uid)) else {
+            return Ok(());
+        };
+        let is_needed = match &self.context.sets {
+            _ if self.configurator.deletion.is_handled() => true,
+            Some(sets) => sets.is_inspectable(&member.key, &member.uid).await?,
+            None => true,
+        };
+        if is_needed {
+            if let Some(permit) = &self.permit {
+                permit.ready(None).await;
+            }
+            let observed = Document::null();
+            (self.context.place_marked(finalizer, member, &observed)).await?;
+        }
+        Ok(())
+    }
+
+    async fn give_way(&self, member: &RunMember, obstacle: Obstacle) -> Finish {
+        let not_sent = |message: String| Fault::new(FaultKind::NotSent, message);
+        match obstacle {
+            Obstacle::Fault(fault) => {
+                let reaction = fault.kind.reaction();
+                let finish = self.retry(host_failure(fault, reaction));
+                let (end, attempts) =
+                    (RunEnd::Finished(finish.clone()), self.attempts.failures + 1);
+                if self.members.len() == 1 {
+                    let progress = Progress::of(&end, attempts, &self.context, &member.uid);
+                    let progress = Redacted::outside_run(progress);
+                    (self.context).record_progress(&self.configurator, member, &progress);
+                    self.report(member, &progress).await;
+                }
+                finish
+            }
+            _ if self.members.len() > 1 => {
+                let fault = not_sent("an object of the batch has a namesake".to_owned());
+                let failure = host_failure(fault, Reaction::Restart);
+                Finish::Split { failure }
+            }
+            Obstacle::PendingCleanup(predecessor) => {
+                let message = awaits_cleanup(&predecessor);
+                let progress = Redacted::outside_run(Progress::Waiting(message.clone()));
+                self.report(member, &progress).await;
+                self.retry(host_failure(not_sent(message), Reaction::Park))
+            }
+            Obstacle::Superseded(successor) => {
+                let message = format!(
+                    "the host skips the cleanup, because it has already run for a new object with this name (uid {successor})"
+                );
+                tracing::warn!(configurator = %self.configurator.key, object = %member.key, "{message}");
+                let subject = Subject::watched(&self.configurator, &member.key, &member.uid);
+                let event = HostEvent::warning(subject, CLEANUP_SKIPPED, message);
+                self.context.publisher.publish(event);
+                Finish::Succeeded
+            }
+        }
+    }
+
+    /// Never pauses, because a paused run would keep the queue from cleaning up after a predecessor.
+    fn retry(&self, failure: Failure) -> Finish {
+        if self.members.len() > 1 && failure.reaction != Reaction::Park {
+            return Finish::Split { failure };
+        }
+        let RetryVerdict {
+            decision,
+            failure,
+            attempts,
+        } = retry::decide(
+            failure,
+            self.attempts,
+            &self.configurator.retry,
+            self.jitter,
+        );
+        match decision {
+            Decision::Resend { after } | Decision::Restart { after } | Decision::Park { after } => {
+                Finish::Restart {
+                    after,
+                    failure,
+                    attempts,
+                }
+            }
+            Decision::Fail => Finish::Failed {
+                failure,
+                failures: attempts.failures,
+            },
+        }
+    }
+
+    async fn report(&self, member: &RunMember, progress: &Redacted<Progress>) {
+        (self
+            .context
+            .report_outside_run(&self.configurator, member, progress))
+        .await;
+    }
+}
+
+async fn find_pending(ledger: &Ledger, earlier: &[String]) -> Result<(), Obstacle> {
+    for uid in earlier {
+        if ledger.find(uid).await?.is_some() {
+            return Err(Obstacle::PendingCleanup(uid.clone()));
+        }
+    }
+    Ok(())
+}
