@@ -36,6 +36,7 @@ fn full() -> ObjectRecord<Units> {
         handles: Handles::default(),
         ledger: Some(ENTRY),
         finalizer: FinalizerState {
+            is_lost: true,
             is_placed: true,
             is_releasing: false,
             is_due: true,
