@@ -5,9 +5,11 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use configurator_core::desired::marks::CONFIGURATOR;
+use configurator_core::desired::marks::{CONFIGURATOR, NONCE};
 use configurator_core::fault::Fault;
+use configurator_core::graph::member::MemberKey;
 use configurator_core::request::ObjectRef;
+use configurator_core::restore;
 use kube::api::{
     Api, ApiResource, DeleteParams, DynamicObject, ListParams, ObjectMeta, PartialObjectMeta,
 };
@@ -245,6 +247,59 @@ impl Holder {
             .collect()
     }
 
+    /// Returns whether the object is gone, and a restored object with its name waits for its set.
+    ///
+    /// # Errors
+    /// Fails if the API is unreachable or refuses the read.
+    #[doc(hidden)]
+    pub async fn awaits_restore(
+        &self,
+        client: &Client,
+        configurator: &ObjectRef,
+    ) -> Result<bool, Fault> {
+        let (None, Some(page)) = (&self.object, self.pages.first()) else {
+            return Ok(false);
+        };
+        let namesake = metadata_of(client, &self.kind, &self.key).await?;
+        let annotations = namesake
+            .and_then(|found| found.annotations)
+            .unwrap_or_default();
+        let mark = annotations.get(&restore::annotation(configurator));
+        Ok(mark.is_some_and(|mark| mark.split(',').next() == Some(&page.spec.owner.uid)))
+    }
+
+    /// Works like [`members`](Self::members), but omits the objects that are gone or belong to someone else by now. Keeps those that it
+    /// cannot read.
+    #[doc(hidden)]
+    pub async fn remaining_members(&self, client: &Client) -> Vec<String> {
+        let mut remaining = Vec::new();
+        for member in self.pages.iter().flat_map(|page| &page.spec.members) {
+            let key = member.key();
+            if let MemberKey::Kubernetes {
+                group,
+                kind,
+                namespace,
+                name,
+            } = &key
+            {
+                let object = ObjectRef {
+                    namespace: namespace.clone(),
+                    name: name.clone(),
+                };
+                let is_member = |found: &ObjectMeta| {
+                    let nonce = found.annotations.as_ref().and_then(|all| all.get(NONCE));
+                    nonce.map_or(found.uid == member.uid, |nonce| *nonce == member.nonce)
+                };
+                let found = metadata_of(client, &format!("{kind}.{group}"), &object).await;
+                if found.is_ok_and(|found| !found.as_ref().is_some_and(is_member)) {
+                    continue;
+                }
+            }
+            remaining.push(key.to_string());
+        }
+        remaining
+    }
+
     /// Starts the deletion of the object's inventory.
     ///
     /// # Errors
@@ -282,6 +337,20 @@ impl Holder {
         }
         Ok(())
     }
+}
+
+/// Reads the metadata of an object whose kind has the form of [`KINDS_ANNOTATION`].
+async fn metadata_of(
+    client: &Client,
+    kind: &str,
+    key: &ObjectRef,
+) -> Result<Option<ObjectMeta>, Fault> {
+    let Some(resource) = find_kind(client, kind, "").await? else {
+        return Ok(None);
+    };
+    let api = objects::api_for(client.clone(), &resource, &key.namespace);
+    let found = objects::get_metadata(&api, &key.name).await;
+    found.map_err(|error| fault_of(&format!("the {} {key}", resource.kind), false, &error))
 }
 
 /// Returns whether a tenant's Configurator would have this finalizer in some namespace.

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use configurator_core::fault::Fault;
+use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::Write;
 use configurator_core::machine::memento::Memento;
 use configurator_core::request::ObjectRef;
@@ -51,6 +51,9 @@ pub(crate) struct Entry {
     cluster: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) position: Option<Position>,
+    /// True if a cleanup has begun for an object that still exists. No state may follow, because the cleanup may have undone the steps.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_cleaned_up: bool,
     /// The serialized entry, as stored.
     #[serde(skip)]
     text: String,
@@ -78,6 +81,7 @@ impl Entry {
             configurator: String::new(),
             cluster: String::new(),
             position: None,
+            is_cleaned_up: false,
             text: String::new(),
         }
         .with_text())
@@ -321,6 +325,25 @@ impl StateRecords {
         }
         // An earlier attempt may have succeeded although its response was lost.
         Ok(self.entry(uid).await?.as_ref() == Some(entry))
+    }
+
+    /// Records that the cleanup of an object begins, if the object has a state.
+    pub(crate) async fn record_cleanup(&self, uid: &str, fences: &[Fence]) -> Result<(), Fault> {
+        let Some(current) = (self.entry(uid).await?).filter(|entry| !entry.is_cleaned_up) else {
+            return Ok(());
+        };
+        let entry = Entry {
+            is_cleaned_up: true,
+            ..current.clone()
+        };
+        let entry = entry.with_text();
+        match (self.record_revision(uid, Some(&current), &entry, Vec::new(), fences)).await? {
+            true => Ok(()),
+            false => Err(Fault::new(
+                FaultKind::ResourceConflict,
+                "another writer has recorded a state meanwhile; the host reads it again",
+            )),
+        }
     }
 
     /// Returns the `nodes` and `engine` fields of a `Memento` that is kept in the config store.

@@ -264,6 +264,8 @@ struct StatusUpdate<'a> {
     /// True if the fields of earlier attempts stay.
     keeps_fields: bool,
     has_conditions: bool,
+    /// True after the cleanup of an object that may still exist, for which the conditions then no longer speak.
+    ends_conditions: bool,
 }
 
 impl<'a> StatusUpdate<'a> {
@@ -280,9 +282,12 @@ impl<'a> StatusUpdate<'a> {
         let has_failed = matches!(progress, Some(Progress::Retrying(..) | Progress::Failed(_)));
         let is_released =
             member.event == WatchEvent::Deleted && matches!(progress, Some(Progress::Ready));
+        let ends_conditions =
+            configurator.status_conditions && is_released && !is_being_deleted(member);
         Self {
             keeps_fields: has_failed || fields.is_none(),
-            has_conditions: configurator.status_conditions && !is_released,
+            has_conditions: configurator.status_conditions && !is_released || ends_conditions,
+            ends_conditions,
             configurator,
             member,
             fields,
@@ -303,7 +308,9 @@ impl<'a> StatusUpdate<'a> {
         if let Some(fields) = &self.fields {
             merge(&mut status, fields.clone());
         }
-        if self.has_conditions {
+        if self.ends_conditions {
+            conditions::remove(&mut status);
+        } else if self.has_conditions {
             let generation = self
                 .member
                 .object
@@ -314,6 +321,11 @@ impl<'a> StatusUpdate<'a> {
         }
         (status != before).then_some(status)
     }
+}
+
+/// Returns whether the object had a deletion timestamp when the host last saw it.
+pub(crate) fn is_being_deleted(member: &RunMember) -> bool {
+    !objects::text(&member.object.to_value(), "/metadata/deletionTimestamp").is_empty()
 }
 
 /// Merges `patch` into `base`. Merges objects recursively, and replaces all other values.

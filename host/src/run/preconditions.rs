@@ -1,10 +1,11 @@
-//! What must hold before a run starts: its objects have the finalizers that they lost, and no namesake's cleanup can undo the run.
+//! What must hold before a run starts: its objects have the finalizers that they lost, and no cleanup can undo work unnoticed.
 //!
 //! With a ledger, a name is free before its cleanup has ended, and its next object can belong to another host. The cleanup and the new
 //! object therefore each write their own entry first, and then look for the other's. At least one of them finds it, and gives way.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use configurator_core::configurator::Configurator;
 use configurator_core::document::Document;
@@ -25,6 +26,9 @@ use crate::telemetry::redaction::Redacted;
 /// The reason of the Event about a cleanup that the host has given up.
 pub(crate) const CLEANUP_SKIPPED: &str = "CleanupSkipped";
 
+/// The longest time between two looks at a predecessor on another host.
+const MAX_WAIT: Duration = Duration::from_secs(10);
+
 /// The other objects with the name of an object in a run.
 pub(crate) enum Namesakes {
     /// The uids of deleted objects whose cleanup may be pending.
@@ -42,7 +46,7 @@ pub(crate) enum Successor {
 
 /// The reason why a run does not start.
 enum Obstacle {
-    /// The ledger has a predecessor with this uid.
+    /// The predecessor with this uid still has its entry in the ledger, or its inventory.
     PendingCleanup(String),
     /// The successor with this uid has begun.
     Superseded(String),
@@ -63,6 +67,8 @@ pub(crate) struct Preconditions {
     pub(crate) namesakes: Vec<Option<Namesakes>>,
     /// The predecessors that the worker knows. The check removes those that are done.
     pub(crate) predecessors: Arc<Mutex<BTreeSet<(ObjectRef, String)>>>,
+    /// True for the cleanup of a machine whose object may only have left the selection.
+    pub(crate) may_undo_machine: bool,
     pub(crate) attempts: Attempts,
     pub(crate) jitter: u64,
     pub(crate) permit: Option<Arc<Permit>>,
@@ -98,12 +104,15 @@ impl Preconditions {
         namesakes: Option<&Namesakes>,
     ) -> Result<(), Obstacle> {
         self.restore_finalizer(member).await?;
+        self.end_machine(member).await?;
         match (&self.context.ledger, namesakes) {
-            (Some(ledger), Some(Namesakes::Earlier(earlier))) => {
+            (ledger, Some(Namesakes::Earlier(earlier))) => {
                 // An entry that the object wrote while it waits would cancel the cleanup.
-                find_pending(ledger, earlier).await?;
-                self.record(ledger, member).await?;
-                find_pending(ledger, earlier).await?;
+                self.find_pending(&member.key, earlier).await?;
+                if let Some(ledger) = ledger {
+                    self.record(ledger, member).await?;
+                    self.find_pending(&member.key, earlier).await?;
+                }
                 let mut known = self.predecessors.lock();
                 for uid in earlier {
                     known.remove(&(member.key.clone(), uid.clone()));
@@ -128,6 +137,33 @@ impl Preconditions {
             }
             _ => Ok(()),
         }
+    }
+
+    async fn find_pending(&self, key: &ObjectRef, earlier: &[String]) -> Result<(), Obstacle> {
+        for uid in earlier {
+            let is_pending = match (&self.context.ledger, &self.context.sets) {
+                (Some(ledger), _) => ledger.find(uid).await?.is_some(),
+                (None, Some(sets)) => sets.has_inventory(key, uid).await?,
+                (None, None) => false,
+            };
+            if is_pending {
+                return Err(Obstacle::PendingCleanup(uid.clone()));
+            }
+        }
+        Ok(())
+    }
+
+    /// Keeps a machine from continuing as if nothing had happened, if its object is selected again after this cleanup.
+    async fn end_machine(&self, RunMember { key, uid, .. }: &RunMember) -> Result<(), Fault> {
+        let Some(machine) = (self.context.machine.as_ref()).filter(|_| self.may_undo_machine)
+        else {
+            return Ok(());
+        };
+        if matches!(self.context.read_watched(key, uid).await, Ok(None)) {
+            return Ok(());
+        }
+        let fences = Permit::fences_of(self.permit.as_deref());
+        machine.store.records().record_cleanup(uid, fences).await
     }
 
     async fn record(&self, ledger: &Ledger, member: &RunMember) -> Result<(), Fault> {
@@ -182,7 +218,11 @@ impl Preconditions {
                 let message = awaits_cleanup(&predecessor);
                 let progress = Redacted::outside_run(Progress::Waiting(message.clone()));
                 self.report(member, &progress).await;
-                self.retry(host_failure(not_sent(message), Reaction::Park))
+                let mut finish = self.retry(host_failure(not_sent(message), Reaction::Park));
+                if let Finish::Restart { after, .. } = &mut finish {
+                    *after = MAX_WAIT.min(*after);
+                }
+                finish
             }
             Obstacle::Superseded(successor) => {
                 let message = format!(
@@ -233,13 +273,4 @@ impl Preconditions {
             .report_outside_run(&self.configurator, member, progress))
         .await;
     }
-}
-
-async fn find_pending(ledger: &Ledger, earlier: &[String]) -> Result<(), Obstacle> {
-    for uid in earlier {
-        if ledger.find(uid).await?.is_some() {
-            return Err(Obstacle::PendingCleanup(uid.clone()));
-        }
-    }
-    Ok(())
 }

@@ -16,6 +16,7 @@ use futures::future::BoxFuture;
 use serde_json::{Value, json};
 
 use super::Worker;
+use crate::objects;
 use crate::resource::FailureStatus;
 use crate::run::progress::Progress;
 use crate::telemetry::redaction::Redacted;
@@ -33,6 +34,8 @@ struct Hold {
     uid: String,
     /// The report, or `None` if another host makes it or the records are unavailable.
     status: Option<FailureStatus>,
+    /// The annotation that the object had when it was held.
+    mark: String,
     /// False until the listing in progress shows the object.
     is_listed: bool,
 }
@@ -59,6 +62,7 @@ impl Holds {
         let hold = self.held.entry(object.key()).or_insert_with(|| Hold {
             uid: object.uid().to_owned(),
             status: None,
+            mark: String::new(),
             is_listed: true,
         });
         hold.is_listed = true;
@@ -95,6 +99,9 @@ impl Worker {
         {
             return None;
         }
+        if self.lost_mark(object).is_some() {
+            return Some(Box::pin(std::future::ready(Ok(Verdict::Hold(None)))));
+        }
         let signs = detector.signs(object);
         let is_held = self.holds.contains(&key);
         if !is_held && (!detector.may_hold(&key, &signs) || context.origins.get(uid).is_some())
@@ -116,6 +123,32 @@ impl Worker {
             }
             Ok(verdict)
         }))
+    }
+
+    /// Returns the annotation that a held object no longer has. `kubectl apply` removes it from an object that kubectl has restored.
+    fn lost_mark(&self, object: &LazyObject) -> Option<&str> {
+        let hold = self.holds.held.get(&object.key())?;
+        let is_lost =
+            hold.uid == object.uid() && !hold.mark.is_empty() && self.mark_of(object).is_empty();
+        is_lost.then_some(&hold.mark)
+    }
+
+    fn mark_of<'a>(&self, object: &'a LazyObject) -> &'a str {
+        let restores = self.parts.context.restores.as_ref();
+        restores.map_or("", |restores| object.annotation(&restores.marks.annotation))
+    }
+
+    /// Puts a lost annotation back, because `configurator restore` and the next host need it.
+    fn put_mark_back(&mut self, key: ObjectRef, uid: String, mark: String) {
+        let context = self.parts.context.clone();
+        self.lookups.push(Box::pin(async move {
+            let api = objects::api_for(context.client.clone(), &context.resource, &key.namespace);
+            let marks = &context.restores.as_ref()?.marks;
+            if let Err(error) = marks.write(&api, &key.name, &uid, &mark).await {
+                tracing::warn!(object = %key, error = objects::describe_error(&error), "cannot put the annotation back on a restored object; the host retries at its next event");
+            }
+            None
+        }));
     }
 
     /// Ends the hold of an object, and returns whether it had one.
@@ -148,6 +181,11 @@ impl Worker {
                 restore::annotation(&self.parts.configurator.key), restore::NEW
             ),
         };
+        let lost = self.lost_mark(object).map(str::to_owned);
+        if let Some(mark) = lost.clone().filter(|_| self.is_responsible_for(&uid)) {
+            self.put_mark_back(key.clone(), uid.clone(), mark);
+        }
+        let mark = lost.unwrap_or_else(|| self.mark_of(object).to_owned());
         let before = self.holds.held.remove(&key).filter(|hold| hold.uid == uid);
         let is_new = before.is_none();
         let mut status = before
@@ -170,6 +208,7 @@ impl Worker {
         let hold = Hold {
             uid,
             status,
+            mark,
             is_listed: true,
         };
         self.holds.held.insert(key, hold);

@@ -347,7 +347,7 @@ impl Worker {
         let actions = self.observe(object, appeared_at);
         self.execute(actions);
         self.check_failed_cleanup(&key);
-        if is_lost && self.parts.context.sets.is_some() {
+        if is_lost {
             self.on_members(key.clone());
         }
         self.restore_own_fields(&key);

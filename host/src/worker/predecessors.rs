@@ -15,11 +15,12 @@ use parking_lot::Mutex;
 
 use super::Worker;
 use crate::run::driver::RunReport;
+use crate::run::object_status::is_being_deleted;
 use crate::run::preconditions::{Namesakes, Preconditions, Successor};
 use crate::shards::Permit;
 use crate::watching::watched::LazyObject;
 
-/// The number of deletions after which a new listing replaces them with what the ledger still has.
+/// The number of deletions after which the worker drops those whose cleanup has ended.
 const MAX_DELETIONS: usize = 10_000;
 
 #[derive(Default)]
@@ -41,6 +42,11 @@ impl Predecessors {
         known.retain(|object| !is_in_scope(object));
         known.extend(recorded.iter().filter(|found| is_in_scope(found)).cloned());
         self.deletions = 0;
+    }
+
+    /// Keeps only the owners that still have an inventory.
+    pub(super) fn retain(&self, uids: &BTreeSet<&str>) {
+        (self.known.lock()).retain(|(_, uid)| uids.contains(uid.as_str()));
     }
 
     /// Removes an object that exists, or whose cleanup has ended.
@@ -68,9 +74,21 @@ impl Worker {
         self.parts.context.ledger.is_some() && self.parts.context.finalizer.is_none()
     }
 
+    fn is_sharded(&self) -> bool {
+        (self.parts.claim.as_ref()).is_some_and(|claim| claim.shard_count() > 1)
+    }
+
     fn shares_ledger(&self) -> bool {
-        let claim = self.parts.claim.as_ref();
-        self.cleans_up_by_ledger() && claim.is_some_and(|claim| claim.shard_count() > 1)
+        self.cleans_up_by_ledger() && self.is_sharded()
+    }
+
+    /// Returns whether another host may run the deletion phases of an owner whose finalizer was removed, for as long as its set exists.
+    fn shares_sets(&self) -> bool {
+        let configurator = &self.parts.configurator;
+        self.parts.context.sets.is_some()
+            && configurator.deletion.is_handled()
+            && !configurator.has_namespace_sets()
+            && self.is_sharded()
     }
 
     /// Returns true for the first result of a listing if other hosts write the ledger too. Only a read after that result finds every
@@ -93,6 +111,18 @@ impl Worker {
                 if self.predecessors.deletions >= MAX_DELETIONS {
                     self.listing.request(self.now());
                 }
+            }
+            Event::Delete(object) if self.shares_sets() => {
+                let deleted = (object.key(), object.uid().to_owned());
+                self.predecessors.known.lock().insert(deleted);
+                self.predecessors.deletions += 1;
+                if self.predecessors.deletions >= MAX_DELETIONS {
+                    self.predecessors.deletions = 0;
+                    self.search_ownerless();
+                }
+            }
+            Event::InitApply(object) | Event::Apply(object) if self.shares_sets() => {
+                self.predecessors.remove(&object.key(), object.uid());
             }
             Event::InitApply(object) | Event::Apply(object) if self.cleans_up_by_ledger() => {
                 let key = object.key();
@@ -135,7 +165,14 @@ impl Worker {
                 && (context.finalizer.as_ref())
                     .is_some_and(|finalizer| finalizer.is_lost(&member.uid))
         };
-        if namesakes.iter().all(Option::is_none) && !members.iter().any(has_lost_finalizer) {
+        let may_undo_machine = chain == Chain::Deletion
+            && context.machine.is_some()
+            && self.parts.configurator.deletion.is_handled()
+            && !members.iter().all(is_being_deleted);
+        if !may_undo_machine
+            && namesakes.iter().all(Option::is_none)
+            && !members.iter().any(has_lost_finalizer)
+        {
             return run;
         }
         let preconditions = Preconditions {
@@ -144,6 +181,7 @@ impl Worker {
             members: members.to_vec(),
             namesakes,
             predecessors: self.predecessors.known.clone(),
+            may_undo_machine,
             attempts,
             jitter: self.parts.seed,
             permit: permit.cloned(),
@@ -158,7 +196,7 @@ impl Worker {
     }
 
     fn namesakes(&self, RunMember { key, uid, .. }: &RunMember, chain: Chain) -> Option<Namesakes> {
-        if !self.cleans_up_by_ledger() {
+        if !(self.cleans_up_by_ledger() || self.shares_sets() && chain == Chain::Phases) {
             return None;
         }
         if chain == Chain::Deletion {

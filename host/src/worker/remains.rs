@@ -140,7 +140,10 @@ impl Worker {
                             restore::annotation(&configurator.key),
                             restore::NEW
                         ),
-                        false => "run `configurator release`".to_owned(),
+                        false => format!(
+                            "run `configurator release {} --object {key}`",
+                            configurator.key
+                        ),
                     };
                     let message = format!(
                         "{}, which has failed; mend it, or {way_out} to give it up",
@@ -171,6 +174,8 @@ impl Worker {
     }
 
     fn on_inventories(&mut self, mut inventories: Vec<(ObjectRef, String, ObjectRef)>) {
+        let uids = inventories.iter().map(|(_, uid, _)| uid.as_str());
+        self.predecessors.retain(&uids.collect());
         inventories.retain(|(key, uid, _)| self.is_unclaimed(key, uid));
         let mut before = std::mem::take(&mut self.remains.ownerless);
         for (key, uid, inventory) in inventories {
@@ -205,7 +210,7 @@ impl Worker {
         }
         let configurator = &self.parts.configurator.key;
         let message = format!(
-            "the object is gone without a cleanup, and the members of its ObjectSet {inventory} remain; restore the object, or run `configurator release {configurator}` and delete the members that it prints"
+            "the object is gone without a cleanup, and has left the ObjectSet {inventory}; restore the object, or run `configurator release {configurator} --object {key}` and delete the members that it prints"
         );
         tracing::warn!(%configurator, object = %key, "{message}");
         let status = FailureStatus {

@@ -14,6 +14,7 @@ fn only_the_listed_files_publish_without_a_redactor() {
         "Redacted::outside_run",
         expect![[r#"
             host/src/machine/handler_status.rs
+            host/src/run/preconditions.rs
             host/src/run/turn/reporting.rs
             host/src/worker/holds.rs"#]],
     );
@@ -29,6 +30,7 @@ fn only_the_listed_files_publish_without_a_redactor() {
             host/src/host/key_monitor.rs
             host/src/host/store_watches.rs
             host/src/run/marking.rs
+            host/src/run/preconditions.rs
             host/src/run/progress.rs
             host/src/run/turn/actions.rs
             host/src/shards/election.rs
@@ -82,6 +84,8 @@ fn logs_and_spans_of_runs_show_only_the_listed_values_without_a_redactor() {
             run/driver.rs: cause=%self.run.cause() failures=run.failures() objects=members.len() objects=run.members().len() outcome size
             run/driver/calls.rs: handler=call.handler phase=call.input.context.phase
             run/marking.rs: {message}
+            run/object_status.rs: %fault
+            run/preconditions.rs: {message}
             run/turn/entries.rs: %error expression=text phase=phase.name
             run/turn/storing.rs: %fault
             sets/actions.rs: fault.kind.name() sink=sink.name()

@@ -45,12 +45,16 @@ pub fn release(args: &ReleaseArgs) -> Result<ExitCode> {
         }
         let verb = if args.dry_run { "would release" } else { "released" };
         for holder in &due {
+            if !is_deleted && holder.awaits_restore(client, &key).await? {
+                outln!("kept {}: a restored object waits for its set; run `configurator restore`, or declare the object new", Escaped(format!("{} {}", holder.kind, holder.key)));
+                continue;
+            }
             if !args.dry_run {
                 holder.delete_inventory(client).await?;
                 holder.release(client).await?;
             }
             outln!("{verb} {}", Escaped(format!("{} {}", holder.kind, holder.key)));
-            for member in holder.members(None) {
+            for member in holder.remaining_members(client).await {
                 outln!("  not deleted: {}", Escaped(member));
             }
         }

@@ -144,6 +144,7 @@ impl<R> Queue<R> {
         {
             self.change_guard(&key, |guard| guard.on_change(now));
         }
+        let was_deleting = self.live_mut(&key).is_some_and(|live| live.is_deleting);
         let event = self.update(observed);
         self.drop_needless_cleanup(&key);
         if let Some((since, uid)) = deleting
@@ -167,9 +168,13 @@ impl<R> Queue<R> {
             }
         }
         let starts = self.configurator.watch.starts_run(event);
+        let has_failed = (self.objects.get(&key)).is_some_and(|state| state.is_failed);
         if let Some(live) = self.live_mut(&key) {
             if live.is_deleting {
-                live.request_run();
+                // The event of the status that reports a failed cleanup must not cut its backoff short.
+                if !(was_deleting && has_failed && live.completed == Some(live.content)) {
+                    live.request_run();
+                }
             } else if !starts {
                 live.completed.get_or_insert(live.content);
             } else if live.completed != Some(live.content) {

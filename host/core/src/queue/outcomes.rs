@@ -380,11 +380,10 @@ impl<R> Queue<R> {
         state.latest.is_unfinished = false;
         state.recovery = None;
         state.was_refused = false;
-        if state
-            .deleted
-            .front()
-            .is_some_and(|deleted| deleted.uid == member.uid && member.event == WatchEvent::Deleted)
-        {
+        let has_left = (state.deleted.front()).is_some_and(|deleted| {
+            deleted.uid == member.uid && member.event == WatchEvent::Deleted
+        });
+        if has_left {
             state.deleted.pop_front();
             self.actions.push(Action::Forget {
                 key: member.key.clone(),
@@ -402,7 +401,9 @@ impl<R> Queue<R> {
             });
         }
         let mut resync = false;
-        if let Some(live) = state.live.as_mut().filter(|live| live.uid == member.uid) {
+        // An object that is selected again during its cleanup still needs its own run.
+        if let Some(live) = (state.live.as_mut()).filter(|live| live.uid == member.uid && !has_left)
+        {
             live.retry_state = RetryState::default();
             if chain == Chain::Deletion {
                 live.deletion_done = true;

@@ -78,6 +78,12 @@ pub(super) fn check_successor(
     let Some(recorded) = recorded else {
         return Err("the config store has no record of it: it is a state of another Configurator, or the record was removed; if the records were lost, run `configurator store reseal`".to_owned());
     };
+    if recorded.is_cleaned_up {
+        return Err(
+            "the object's cleanup ran while it was not selected, and may have undone its steps"
+                .to_owned(),
+        );
+    }
     let newest = recorded.revision();
     if (revision == newest && seal == recorded.seal())
         || (revision > newest && base == recorded.seal())

@@ -26,6 +26,17 @@ pub(super) fn lacks_gate(status: &Value) -> bool {
         && !conditions.any(|condition| [GATE, RECONCILING].contains(&text(condition, "/type")))
 }
 
+fn is_own(condition: &Value) -> bool {
+    [READY, RECONCILING, STALLED].contains(&text(condition, "/type"))
+}
+
+/// Removes the host's conditions from a status.
+pub(super) fn remove(status: &mut Value) {
+    if let Some(Value::Array(conditions)) = status.get_mut("conditions") {
+        conditions.retain(|condition| !is_own(condition));
+    }
+}
+
 /// Sets the host's conditions and `observedGeneration` in a status. Without `progress`, copies them from the status `before`.
 pub(super) fn update(
     status: &mut Value,
@@ -34,8 +45,6 @@ pub(super) fn update(
     generation: Option<Value>,
     now: Timestamp,
 ) {
-    let is_own =
-        |condition: &&Value| [READY, RECONCILING, STALLED].contains(&text(condition, "/type"));
     let earlier = items(before, "/conditions");
     let mut conditions = Vec::from_iter(
         items(status, "/conditions")
@@ -47,7 +56,12 @@ pub(super) fn update(
         .and(generation)
         .or_else(|| before.get("observedGeneration").cloned());
     match progress {
-        None => conditions.extend(earlier.iter().filter(is_own).cloned()),
+        None => conditions.extend(
+            earlier
+                .iter()
+                .filter(|condition| is_own(condition))
+                .cloned(),
+        ),
         Some(progress) => {
             let (holding, reason, message) = match progress {
                 Progress::Ready => match unmet(status, GATE) {

@@ -24,10 +24,11 @@ pub fn migrate(fixture: &Fixture, file: &str) -> Result<()> {
 #[test]
 fn scenarios_match_their_golden_files_with_one_warning() -> Result<()> {
     let printed = sources()?
+        .without_wrong_result()?
         .program("simulate")
         .args("checkout/tests/scenarios scenarios --modules modules")
         .succeeds()?;
-    assert!(printed.contains("19 passed, 0 failed"), "{printed}");
+    assert!(printed.contains("18 passed, 0 failed"), "{printed}");
     assert_eq!(printed.matches(WARNING).count(), 1, "{printed}");
     Ok(())
 }

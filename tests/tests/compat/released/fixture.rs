@@ -62,6 +62,15 @@ pub fn unpack_archive(commit: &str, archive: &str, folder: &Path) -> Result<()> 
 pub struct Fixture(TempDir, &'static str);
 
 impl Fixture {
+    /// Removes the scenario whose golden file has a wrong result: a new object ran before the cleanup of its predecessor.
+    pub fn without_wrong_result(self) -> Result<Self> {
+        let name = "checkout/tests/scenarios/a-deletion-is-noticed-although-no-host-was-there";
+        for extension in ["yaml", "golden.yaml"] {
+            std::fs::remove_file(self.path(&format!("{name}.{extension}")))?;
+        }
+        Ok(self)
+    }
+
     pub fn unpack(archives: &[&str]) -> Result<Self> {
         Self::of("68d71fbf", archives)
     }

@@ -2,7 +2,7 @@
 //!
 //! Each Site has an account on an outside server, which the cleanup deletes by name.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
@@ -11,11 +11,12 @@ use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::Write;
-use configurator_core::request::Operation;
+use configurator_core::request::{ObjectRef, Operation};
 use configurator_core::result::SinkResponse;
-use configurator_host::objects;
+use configurator_host::deletion::holders::Holder;
 use configurator_host::shards::Sharding;
 use configurator_host::sinks::{Scope, Sink};
+use configurator_host::{objects, resource};
 use configurator_tests::world::{World, apply};
 use kube::ResourceExt as _;
 use kube::api::{DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
@@ -36,7 +37,7 @@ async fn a_site_waits_for_a_cleanup_on_another_host() -> Result<()> {
     for changes in [json!({}), machine()] {
         let mut scene = Scene::start(changes, &["a", "b"]).await?;
         scene.recreate_all().await?;
-        pass(180).await;
+        pass(90).await;
         scene.check_accounts(8).await?;
         scene.stop().await?;
     }
@@ -51,7 +52,7 @@ async fn a_site_waits_for_a_cleanup_that_the_watch_has_missed() -> Result<()> {
     scene.tap.faults.send_modify(|faults| {
         (faults.lagging, faults.expiries) = (0, 1);
     });
-    pass(180).await;
+    pass(90).await;
     scene.check_accounts(8).await
 }
 
@@ -62,7 +63,7 @@ async fn a_site_waits_for_a_cleanup_that_became_due_without_a_host() -> Result<(
         scene.stop().await?;
         scene.recreate_all().await?;
         scene.start_hosts(hosts).await?;
-        pass(180).await;
+        pass(90).await;
         scene.check_accounts(8).await?;
         scene.stop().await?;
     }
@@ -76,7 +77,7 @@ async fn a_failed_cleanup_holds_the_name_until_it_succeeds() -> Result<()> {
         let before = scene.server.accounts();
         scene.server.refuses_deletions(true);
         scene.recreate_all().await?;
-        pass(120).await;
+        pass(60).await;
         ensure!(scene.server.accounts() == before, "a new Site has run");
         let status = scene.status().await?;
         ensure!(status["counts"]["failed"] == 8, "{status}");
@@ -86,7 +87,7 @@ async fn a_failed_cleanup_holds_the_name_until_it_succeeds() -> Result<()> {
         }
 
         scene.server.refuses_deletions(false);
-        pass(600).await;
+        pass(240).await;
         scene.check_accounts(8).await?;
         scene.stop().await?;
     }
@@ -99,16 +100,16 @@ async fn declaring_a_site_new_gives_up_the_failed_cleanup_for_good() -> Result<(
         let mut scene = Scene::start(json!({}), hosts).await?;
         scene.server.refuses_deletions(true);
         scene.recreate_all().await?;
-        pass(120).await;
+        pass(60).await;
         scene.patch_all(SITE, declared_new()).await?;
-        pass(180).await;
+        pass(90).await;
         scene.check_accounts(0).await?;
         ensure!(scene.skipped_cleanups().await? == 8);
 
         scene.server.refuses_deletions(false);
         scene.stop().await?;
         scene.start_hosts(hosts).await?;
-        pass(180).await;
+        pass(90).await;
         scene.check_accounts(0).await?;
         scene.stop().await?;
     }
@@ -125,7 +126,7 @@ async fn a_cleanup_is_skipped_once_the_successor_has_had_an_effect() -> Result<(
     let stale = format!("{}/stale", key.rsplit_once('/').unwrap().0);
     store.write(vec![Write::Put(stale, record)], &[]).await?;
     scene.start_hosts(&[""]).await?;
-    pass(120).await;
+    pass(60).await;
     scene.check_accounts(0).await?;
     ensure!(scene.skipped_cleanups().await? == 1);
     Ok(())
@@ -133,28 +134,60 @@ async fn a_cleanup_is_skipped_once_the_successor_has_had_an_effect() -> Result<(
 
 #[tokio::test(start_paused = true)]
 async fn the_set_of_a_forced_deletion_ends_before_its_successor_begins() -> Result<()> {
-    let scene = Scene::start(set(), &[""]).await?;
-    scene.server.refuses_deletions(true);
-    scene.delete_all(SITE).await?;
-    pass(120).await;
-    scene.patch_all(SITE, no_finalizers()).await?;
-    pass(120).await;
-    scene.create_all().await?;
-    pass(120).await;
-    scene.server.refuses_deletions(false);
-    pass(600).await;
-    ensure!(scene.list(OBJECT_SET).await?.len() == 8);
-    scene.check_accounts(8).await
+    for hosts in [&[""][..], &["a", "b"]] {
+        let mut scene = Scene::start(set(), hosts).await?;
+        let before = scene.server.accounts();
+        scene.server.refuses_deletions(true);
+        scene.delete_all(SITE).await?;
+        pass(20).await;
+        scene.patch_all(SITE, no_finalizers()).await?;
+        pass(20).await;
+        scene.create_all().await?;
+        pass(20).await;
+        ensure!(
+            scene.server.accounts() == before,
+            "{hosts:?} ran a new Site"
+        );
+        scene.server.refuses_deletions(false);
+        pass(120).await;
+        ensure!(scene.list(OBJECT_SET).await?.len() == 8);
+        scene.check_accounts(8).await?;
+        scene.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_site_that_is_selected_again_is_not_ready_without_its_account() -> Result<()> {
+    let unless_off = json!({"matchExpressions": [{"key": "off", "operator": "DoesNotExist"}]});
+    let label = |value: Value| json!({"metadata": {"labels": {"off": value}}});
+    // The first cleanups are still in progress after one second.
+    for (mut changes, seconds) in [(json!({}), 1), (machine(), 1), (machine(), 30)] {
+        changes["watch"] = json!({"labelSelector": unless_off});
+        let mut scene = Scene::start(changes.clone(), &[""]).await?;
+        scene.patch_all(SITE, label(json!("yes"))).await?;
+        pass(seconds).await;
+        ensure!(seconds == 1 || scene.count_conditions("Ready").await? == 0);
+        scene.patch_all(SITE, label(Value::Null)).await?;
+        pass(30).await;
+        match changes.get("machine") {
+            None => scene.check_accounts(8).await?,
+            Some(_) => ensure!(scene.count_conditions("Stalled").await? == 8),
+        }
+        scene.stop().await?;
+    }
+    Ok(())
 }
 
 #[tokio::test(start_paused = true)]
 async fn the_status_names_a_set_whose_owner_vanished_without_a_host() -> Result<()> {
     let mut scene = Scene::start(set(), &[""]).await?;
     scene.stop().await?;
+    let marked = scene.list(SITE).await?;
     scene.patch_all(SITE, no_finalizers()).await?;
     scene.delete_all(SITE).await?;
     scene.start_hosts(&[""]).await?;
-    pass(120).await;
+    pass(60).await;
     let status = scene.status().await?;
     ensure!(status["counts"]["failed"] == 8, "{status}");
     let failure = status["failures"][0].to_string();
@@ -162,9 +195,24 @@ async fn the_status_names_a_set_whose_owner_vanished_without_a_host() -> Result<
     // A restore may be about to bring the owners back.
     ensure!(scene.list(CONFIG_MAP).await?.len() >= 8);
 
+    let (client, api) = (&scene.stage.client, scene.stage.api(CONFIG_MAP).await?);
+    api.delete("site-0-member", &DeleteParams::default())
+        .await?;
+    let key = ObjectRef::cluster_scoped("sites");
+    let configurator = resource::get(client, &key).await?.unwrap();
+    let mark = json!({"identity.configurator.dev/sites": marked[1].annotations()["identity.configurator.dev/sites"]});
+    let restored = object(SITE, "site-1", json!({"metadata": {"annotations": mark}}));
+    scene.stage.apply(restored).await?;
+    for holder in Holder::find(client, &configurator, "").await? {
+        let name = holder.key.name.as_str();
+        ensure!(holder.remaining_members(client).await.is_empty() == (name == "site-0"));
+        ensure!(holder.awaits_restore(client, &key).await? == (name == "site-1"));
+    }
+
+    scene.delete_all(SITE).await?;
     scene.patch_all(OBJECT_SET, no_finalizers()).await?;
     scene.delete_all(OBJECT_SET).await?;
-    pass(120).await;
+    pass(60).await;
     scene.check_no_failure().await
 }
 
@@ -199,7 +247,7 @@ async fn a_chain_that_writes_nothing_more_gets_its_finalizer_back() -> Result<()
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_restored_machine_that_is_declared_new_starts_over() -> Result<()> {
+async fn a_restored_machine_is_held_until_it_is_declared_new() -> Result<()> {
     let mut scene = Scene::start(machine(), &[""]).await?;
     scene.stop().await?;
     let (backup, api) = (scene.list(SITE).await?, scene.stage.api(SITE).await?);
@@ -214,10 +262,17 @@ async fn a_restored_machine_that_is_declared_new_starts_over() -> Result<()> {
     }
     scene.start_hosts(&[""]).await?;
     pass(60).await;
+    // `kubectl apply` does this to an object that kubectl has restored.
+    let unmarked = json!({"metadata": {"annotations": null}});
+    scene.patch_all(SITE, unmarked).await?;
+    pass(10).await;
+    scene.stop().await?;
+    scene.start_hosts(&[""]).await?;
+    pass(10).await;
     let held = scene.hosts[0].metric_sum("configurator_objects_restored", "");
     ensure!(held == 8, "the host holds {held} Sites");
     scene.patch_all(SITE, declared_new()).await?;
-    pass(180).await;
+    pass(90).await;
     scene.check_accounts(8).await
 }
 
@@ -319,6 +374,15 @@ impl Scene {
         Ok(api.get("sites").await?.data["status"].take())
     }
 
+    /// Returns the number of Sites on which this condition is true.
+    async fn count_conditions(&self, name: &str) -> Result<usize> {
+        let sites = self.list(SITE).await?;
+        let conditions = sites
+            .iter()
+            .flat_map(|site| objects::items(&site.data, "/status/conditions"));
+        Ok((conditions.filter(|found| found["type"] == name && found["status"] == "True")).count())
+    }
+
     async fn skipped_cleanups(&self) -> Result<usize> {
         let events = self.list(EVENT).await?.into_iter();
         Ok((events.filter(|event| event.data["reason"] == "CleanupSkipped")).count())
@@ -330,8 +394,9 @@ impl Scene {
         let sites = BTreeMap::from_iter(sites.map(|site| (site.name_any(), site.uid().unwrap())));
         let (accounts, log) = (self.server.accounts(), self.server.log());
         ensure!(sites.len() == 8 && accounts == sites, "{sites:#?} {log:#?}");
-        let deletions = log.iter().filter(|line| line.starts_with("DELETE"));
-        ensure!(deletions.count() == cleanups, "{log:#?}");
+        // A hand-over may repeat a cleanup.
+        let deletions = BTreeSet::from_iter(log.iter().filter(|line| line.starts_with("DELETE")));
+        ensure!(deletions.len() == cleanups, "{log:#?}");
         let ledger = self.stage.servers.config.scan("ledger/").await?;
         ensure!(ledger.len() <= 8, "{ledger:#?}");
         self.check_no_failure().await

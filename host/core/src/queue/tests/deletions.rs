@@ -316,3 +316,34 @@ fn a_retry_survives_a_cleanup_that_a_listing_reveals_during_the_run() {
         start Phases a:Added after 1 failures
     "#]]);
 }
+
+#[test]
+fn an_event_without_a_change_does_not_repeat_a_failed_cleanup() {
+    let mut with_finalizer = configurator();
+    with_finalizer.deletion.detection = DeletionDetection::Finalizer;
+    with_finalizer.retry.recovers = true;
+    let failed = Finish::Failed {
+        failure: failure(FaultKind::RetryExceedLimit),
+        failures: 1,
+    };
+    let mut harness = Harness::listed(with_finalizer);
+    observe_deleting(&mut harness, "a-uid");
+    harness.end("a", failed).text.clear();
+    observe_deleting(&mut harness, "a-uid");
+    harness.check(expect![""]);
+    harness.wait(10_000).check(expect![[r#"
+        start Deletion a:Deleted after 0 failures
+    "#]]);
+}
+
+#[test]
+fn an_object_that_is_selected_again_during_its_cleanup_runs_afterwards() {
+    let mut harness = Harness::listed(configurator());
+    harness.observe("a", 1).succeed("a").gone("a").text.clear();
+    harness.observe("a", 1).succeed("a").succeed("a").gone("a");
+    harness.check(expect![[r#"
+        forget a-uid
+        start Phases a:Added after 0 failures
+        start Deletion a:Deleted after 0 failures
+    "#]]);
+}

@@ -112,7 +112,9 @@ proptest! {
             *number += 100;
             harness.observe_with_uid(&name.to_string(), &uid.to_string(), *number);
         }
-        let failed_deletions = harness.text.lines().filter(|line| line.starts_with("permanently fail")).count();
+        // A failed cleanup holds its name until someone retries it.
+        let actions = harness.queue.retry_failed(harness.now);
+        harness.record(actions);
         for _ in 0..1000 {
             while let Some(ticket) = harness.in_flight.keys().next().copied() {
                 settle(&mut harness, ticket, Finish::Succeeded, &mut done, &mut deleted);
@@ -132,6 +134,6 @@ proptest! {
         }
         let existing: BTreeSet<String> = exists.values().map(|(uid, _)| uid.to_string()).collect();
         let missing = all.difference(&existing).filter(|uid| !deleted.contains(*uid)).count();
-        prop_assert!(missing <= failed_deletions, "{missing} deletions were not handled");
+        prop_assert!(missing == 0, "{missing} deletions were not handled");
     }
 }

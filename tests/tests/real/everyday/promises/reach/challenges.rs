@@ -200,6 +200,13 @@ fn next_subject(scene: &Scene) -> String {
 async fn start_command(scene: &mut Scene) -> Result<()> {
     let subject = next_subject(scene);
     scene.edit(0, None).await?;
+    // What follows should meet the run that has sent the command, so look often.
+    for _ in 0..100 {
+        if scene.journal.lock().pod.commands.contains_key(&subject) {
+            return Ok(());
+        }
+        tokio::time::sleep(std::time::Duration::from_millis(10)).await;
+    }
     let has_run = async || {
         ensure!(
             scene.journal.lock().pod.commands.contains_key(&subject),
