@@ -29,17 +29,6 @@ runs:
   - Added default/web
 - calls:
   - attempt: 1
-    phase: root
-    requests:
-    - config:
-        put basic made-75b224eb-6982-4f7e-8ad2-58e0dcccae2b: api
-      name: made
-  ends:
-  - succeeded
-  objects:
-  - Added default/api
-- calls:
-  - attempt: 1
     phase: clean
     requests:
     - config: delete basic made-f76eda4a-1d04-4b51-a9b5-e15e8015e55f
@@ -60,3 +49,14 @@ runs:
   - succeeded
   objects:
   - Deleted default/api
+- calls:
+  - attempt: 1
+    phase: root
+    requests:
+    - config:
+        put basic made-75b224eb-6982-4f7e-8ad2-58e0dcccae2b: api
+      name: made
+  ends:
+  - succeeded
+  objects:
+  - Added default/api

@@ -281,13 +281,29 @@ impl Finalizer {
     /// # Errors
     /// Fails if the API is unreachable or rejects the request.
     pub async fn list_holders(&self) -> Result<Vec<(ObjectRef, String)>, Fault> {
+        self.list_holders_where(|_| true).await
+    }
+
+    /// Works like [`list_holders`](Self::list_holders), but omits the live objects that came with the finalizer from a backup. Their
+    /// cleanup would undo work whose state `configurator restore` can still bring back.
+    pub(crate) async fn list_own_holders(&self) -> Result<Vec<(ObjectRef, String)>, Fault> {
+        self.list_holders_where(|object| {
+            let mark = (object.annotations.as_ref()).and_then(|all| all.get(&self.annotation));
+            let marked_uid = mark.and_then(|mark| Some(mark.split_once(',')?.0));
+            object.deletion_timestamp.is_some()
+                || marked_uid.is_none_or(|uid| Some(uid) == object.uid.as_deref())
+        })
+        .await
+    }
+
+    async fn list_holders_where(
+        &self,
+        is_wanted: impl Fn(&ObjectMeta) -> bool,
+    ) -> Result<Vec<(ObjectRef, String)>, Fault> {
         let api = objects::api_for(self.client.clone(), &self.resource, &self.namespace);
         let holders = super::holders::list(&api, |object| {
-            object
-                .finalizers
-                .iter()
-                .flatten()
-                .any(|name| *name == self.name)
+            let mut finalizers = object.finalizers.iter().flatten();
+            finalizers.any(|name| *name == self.name) && is_wanted(object)
         })
         .await?;
         Ok(holders

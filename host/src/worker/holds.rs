@@ -138,12 +138,18 @@ impl Worker {
         restores.map_or("", |restores| object.annotation(&restores.marks.annotation))
     }
 
-    /// Puts a lost annotation back, because `configurator restore` and the next host need it.
+    /// Puts a lost annotation back, because `configurator restore` and the next host need it. The finalizer was lost with it.
     fn put_mark_back(&mut self, key: ObjectRef, uid: String, mark: String) {
         let context = self.parts.context.clone();
         self.lookups.push(Box::pin(async move {
             let api = objects::api_for(context.client.clone(), &context.resource, &key.namespace);
             let marks = &context.restores.as_ref()?.marks;
+            if let Some(finalizer) = &context.finalizer
+                && let Err(fault) = finalizer.place(&key, &uid, &Document::null()).await
+            {
+                tracing::warn!(object = %key, %fault, "cannot put the finalizer back on a restored object; the host retries at its next event");
+                return None;
+            }
             if let Err(error) = marks.write(&api, &key.name, &uid, &mark).await {
                 tracing::warn!(object = %key, error = objects::describe_error(&error), "cannot put the annotation back on a restored object; the host retries at its next event");
             }

@@ -476,7 +476,7 @@ impl Worker {
                     (Some(sets), ..) if configurator.has_namespace_sets() => {
                         Vec::from_iter(sets.namespace_owners(&configurator.uid).await?)
                     }
-                    (_, None, Some(finalizer)) => finalizer.list_holders().await?,
+                    (_, None, Some(finalizer)) => finalizer.list_own_holders().await?,
                     _ => Vec::new(),
                 };
                 let mut recorded =

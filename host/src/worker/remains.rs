@@ -7,9 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::handler::WatchEvent;
 use configurator_core::lifecycle::Occasion;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore;
+use configurator_core::run::RunMember;
 use configurator_core::time::Timestamp;
 use kube::ResourceExt as _;
 
@@ -94,6 +96,27 @@ impl Worker {
         }));
     }
 
+    /// Tells a new object that it waits, after an attempt to clean up after its predecessor has not succeeded.
+    pub(super) fn report_waiting_successor(
+        &mut self,
+        RunMember {
+            key, uid, event, ..
+        }: &RunMember,
+    ) {
+        let successor = self
+            .uid_of(key)
+            .filter(|live| live != uid)
+            .map(str::to_owned);
+        if let (Some(successor), WatchEvent::Deleted) = (successor, event) {
+            self.write_conditions(
+                key,
+                &successor,
+                None,
+                Progress::Waiting(awaits_cleanup(uid)),
+            );
+        }
+    }
+
     /// Starts to look for the sets of owners that the listing has not shown.
     pub(super) fn search_ownerless(&mut self) {
         let context = self.parts.context.clone();
@@ -141,7 +164,7 @@ impl Worker {
                             restore::NEW
                         ),
                         false => format!(
-                            "run `configurator release {} --object {key}`",
+                            "run `configurator release {} --object {key}` and delete the members that it prints",
                             configurator.key
                         ),
                     };

@@ -103,6 +103,15 @@ impl Worker {
             self.note_unattended(owner, &outcome.end, has_set_changed);
         }
         self.note_health(&outcome);
+        let is_retried = !matches!(outcome.end, RunEnd::Finished(Finish::Failed { .. }));
+        if is_retried
+            && outcome.end.failure().is_some()
+            && self.parts.configurator.handles_deletion()
+        {
+            members
+                .iter()
+                .for_each(|member| self.report_waiting_successor(member));
+        }
         for RunMember { key, uid, .. } in &members {
             let attempt = self
                 .records()

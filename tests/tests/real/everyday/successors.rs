@@ -276,6 +276,37 @@ async fn a_restored_machine_is_held_until_it_is_declared_new() -> Result<()> {
     scene.check_accounts(8).await
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_held_site_keeps_its_finalizer_and_gets_no_cleanup() -> Result<()> {
+    let mut changes = machine();
+    changes["deletion"] = json!({"by": "Finalizer"});
+    changes["watch"] = json!({"labelSelector": {"matchExpressions": [{"key": "off", "operator": "DoesNotExist"}]}});
+    let mut scene = Scene::start(changes, &[""]).await?;
+    scene.stop().await?;
+    let (backup, before) = (scene.list(SITE).await?, scene.server.accounts());
+    scene.patch_all(SITE, no_finalizers()).await?;
+    scene.delete_all(SITE).await?;
+    for site in backup {
+        let metadata = json!({"annotations": site.annotations(), "finalizers": site.finalizers()});
+        let restored = object(SITE, &site.name_any(), json!({"metadata": metadata}));
+        scene.stage.apply(restored).await?;
+    }
+    scene.start_hosts(&[""]).await?;
+    pass(10).await;
+    let applied = json!({"metadata": {"annotations": null, "finalizers": null}});
+    scene.patch_all(SITE, applied).await?;
+    pass(10).await;
+    scene.check_finalizers().await?;
+
+    let deselected = json!({"metadata": {"labels": {"off": "yes"}}});
+    scene.patch_all(SITE, deselected).await?;
+    scene.stop().await?;
+    scene.start_hosts(&[""]).await?;
+    pass(30).await;
+    ensure!(scene.server.accounts() == before, "a cleanup has run");
+    Ok(())
+}
+
 struct Scene {
     stage: Stage,
     tap: Tap,
