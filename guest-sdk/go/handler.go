@@ -25,7 +25,7 @@ type Handler struct {
 }
 
 // ModuleFeatures returns the features that the module declares to the host. Only generated code calls it.
-func (Handler) ModuleFeatures() string { return "fresh-random triggers" }
+func (Handler) ModuleFeatures() string { return "fresh-random triggers last-tick" }
 
 // View determines how a handler's progress is displayed.
 type View uint8

@@ -28,6 +28,7 @@ type Input struct {
 	Plan *Plan
 
 	triggers []Trigger
+	lastTick Timestamp
 }
 
 // Named is a document with a name.

@@ -1,6 +1,9 @@
 package configurator
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // triggersArgument is the argument in which the host passes the trigger of each object.
 const triggersArgument = "configurator.dev/triggers"
@@ -37,6 +40,13 @@ func (c *Cluster) Trigger() Trigger { return c.Input.Trigger() }
 // Trigger returns the reason for the run. For a batch, it returns the trigger of the first object.
 func (i *Input) Trigger() Trigger { return i.triggerOf(0, i.Event()) }
 
+// LastTick returns the latest time of watch.schedule that the object has lived through, whatever has started the run. It is empty before
+// the first.
+func (c *Cluster) LastTick() Timestamp { return c.Input.LastTick() }
+
+// LastTick works like [Cluster.LastTick].
+func (i *Input) LastTick() Timestamp { return cmp.Or(i.lastTick, i.Trigger().Time) }
+
 // Triggers returns the trigger for each of [Input.Objects], in their order.
 func (i *Input) Triggers() []Trigger {
 	triggers := make([]Trigger, len(i.Objects))
@@ -71,7 +81,11 @@ func takeTriggers(input *Input) *Input {
 		return input
 	}
 	var triggers []Trigger
+	var lastTick Timestamp
 	for item := range passed.At().Items() {
+		if triggers == nil {
+			lastTick = Timestamp(item.At("lastTick").Text())
+		}
 		key := func(name string) string { return item.At("object", name).Text() }
 		triggers = append(triggers, Trigger{
 			Kind:   TriggerKind(item.At("kind").Text()),
@@ -79,5 +93,7 @@ func takeTriggers(input *Input) *Input {
 			Object: ObjectKey{key("group"), key("version"), key("plural"), key("namespace"), key("name")},
 		})
 	}
-	return input.WithTriggers(triggers...)
+	input = input.WithTriggers(triggers...)
+	input.lastTick = lastTick
+	return input
 }

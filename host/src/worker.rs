@@ -123,6 +123,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
     let configurator = parts.configurator.clone();
     let resource = parts.context.resource.clone();
     let cache = parts.context.cache.clone();
+    let sets = parts.context.sets.clone();
     let tasks = parts.tasks.clone();
     let rate_limiter = NamespaceRateLimiter {
         rates: parts.run_rates.clone(),
@@ -165,6 +166,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         configurator,
         resource,
         cache,
+        sets,
         report,
         stop,
         retry,

@@ -8527,7 +8527,7 @@ spec:
               state:
                 default: ""
                 description: |-
-                  The state of the set: Progressing, Ready, Failed, Unconfirmed, Suspended, Drifted, Deleting or Kept. Unconfirmed means that a
+                  The state of the set: Progressing, Ready, Failed, Unconfirmed, Suspended, Drifted, Untended, Deleting or Kept. Unconfirmed means that a
                   prune needs your confirmation. Kept means that the termination policy blocks the deletion.
                 type: string
               waitingFor:

@@ -24,6 +24,8 @@ export class Cluster {
   readonly input: Input;
   /** The reason for the run. */
   readonly trigger: Trigger;
+  /** The latest time of `watch.schedule` that the object has lived through, whatever has started the run. */
+  readonly lastTick: string | undefined;
   /** The requests of `send` so far, for tests. */
   readonly sent: Request[];
   /** Returns an object, or `undefined` if it does not exist. */

@@ -16,6 +16,7 @@ import { request } from './request.js';
 import { Result } from './result.js';
 import * as reviews from './reviews.js';
 import { Secret } from './secretstore.js';
+import { wellFormed } from './well-formed.js';
 
 export class Cluster {
   /** @type {Request[]} */
@@ -40,6 +41,10 @@ export class Cluster {
 
   get trigger() {
     return this.input.trigger;
+  }
+
+  get lastTick() {
+    return this.input.lastTick;
   }
 
   /** @type {Api['get']} */
@@ -162,7 +167,7 @@ function answersIn(input) {
  */
 function tryRead(reads) {
   // @ts-expect-error The global and the constructor are not public.
-  return globalThis.__configuratorTryRead?.(reads)?.map((result) => new Result(result));
+  return globalThis.__configuratorTryRead?.(wellFormed(reads))?.map((result) => new Result(result));
 }
 
 /** @param {(object: unknown, cluster: Cluster) => unknown} run */

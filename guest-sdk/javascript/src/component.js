@@ -6,6 +6,7 @@ import { failure } from './error.js';
 import { Input } from './input.js';
 import { connect } from './log.js';
 import { installPromise, resetJobs, settle } from './promise.js';
+import { wellFormed } from './well-formed.js';
 
 export { connect };
 
@@ -15,7 +16,7 @@ installPromise();
 Error.stackTraceLimit = 32;
 
 /** The reserved handler that declares the module's features to the host. */
-const FEATURES = { name: 'configurator.dev/features', description: 'fresh-random explicit-random triggers', view: 'none', accepts: 'one' };
+const FEATURES = { name: 'configurator.dev/features', description: 'fresh-random explicit-random triggers last-tick', view: 'none', accepts: 'one' };
 
 /** Returns the exports that the contract requires, for the handlers that `handlers` declared. */
 export function component(declared) {
@@ -26,9 +27,9 @@ export function component(declared) {
       enableCrypto();
       resetJobs();
       try {
-        return settle(declared.call(name, new Input(wire))).toWire();
+        return wellFormed(settle(declared.call(name, new Input(wire))).toWire());
       } catch (error) {
-        throw failure(error).toWire();
+        throw wellFormed(failure(error).toWire());
       }
     },
   };

@@ -96,6 +96,8 @@ export class Input<T = any> {
   readonly trigger: Trigger;
   /** The trigger for each of `objects`, in their order. */
   readonly triggers: Trigger[];
+  /** The latest time of `watch.schedule` that the object has lived through, whatever has started the run. */
+  readonly lastTick: string | undefined;
   /** The Configurator's `spec.parameters`, overlaid with the parameters of the node. Missing parameters count as an empty object. */
   readonly parameters: any;
   /** The parameters as text. */

@@ -80,9 +80,15 @@ export class Input {
   /** The trigger for each of `objects`, in their order. */
   get triggers() {
     this.#triggers ??=
-      find(this.#wire.passThroughArgs, TRIGGERS)?.value ??
+      find(this.#wire.passThroughArgs, TRIGGERS)?.value.map(({ lastTick: _, ...trigger }) => trigger) ??
       this.objects.map(({ event }) => ({ kind: event === 'resync' ? event : 'change' }));
     return this.#triggers;
+  }
+
+  /** The latest time of `watch.schedule` that the object has lived through, whatever has started the run. */
+  get lastTick() {
+    const first = find(this.#wire.passThroughArgs, TRIGGERS)?.value[0];
+    return first?.lastTick ?? first?.time;
   }
 
   /** The Configurator's `spec.parameters`, overlaid with the parameters of the node. Missing parameters count as an empty object. */

@@ -3,6 +3,8 @@
 // The host adds the Configurator, the phase and the run's id to each line. It drops lines that exceed its limits: 1,000 lines and 64 KiB
 // per call, and 4 KiB per line. Outside a module, lines go to the console's error output.
 
+import { wellFormed } from './well-formed.js';
+
 let send = (level, message, fields) => {
   const pairs = fields.map(([name, value]) => ` ${name}=${JSON.stringify(value)}`);
   console.error(`${level.toUpperCase()} ${message}${pairs.join('')}`);
@@ -14,7 +16,7 @@ export function connect(host) {
 }
 
 function line(level, message, fields = {}) {
-  send(level, String(message), Object.entries(fields).map(([name, value]) => [name, String(value)]));
+  send(level, wellFormed(String(message)), wellFormed(Object.entries(fields).map(([name, value]) => [name, String(value)])));
 }
 
 export const log = {

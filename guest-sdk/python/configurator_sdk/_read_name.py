@@ -10,12 +10,12 @@ def of(request: wire.ResourceRequest) -> str:
     """Returns the name of a read. URLs and selectors may be confidential, so it has only their hash (FNV-1a)."""
     label, hidden = target(request.operation)
     hidden += request.partition or ""
-    if len(label.encode()) > MAX_LABEL:
+    if len(label.encode(errors="replace")) > MAX_LABEL:
         label, hidden = "long", hidden + label
     if not hidden:
         return f"read#{label}"
     digest = 0x811C9DC5
-    for byte in hidden.encode():
+    for byte in hidden.encode(errors="replace"):
         digest = ((digest ^ byte) * 0x01000193) & 0xFFFFFFFF
     return f"read#{label} {digest:08x}"
 

@@ -12,6 +12,7 @@ from functools import wraps
 from typing import Any, overload
 
 from . import _cached_reads, _read_name, discovery, http, pods, reviews, wire
+from ._well_formed import well_formed
 from .configstore import Basic
 from .desired import desired_entry, desired_set
 from .errors import HandlerError
@@ -60,6 +61,11 @@ class Cluster:
     def trigger(self) -> Trigger:
         """The reason for the run."""
         return self.input.trigger
+
+    @property
+    def last_tick(self) -> str | None:
+        """The latest time of `watch.schedule` that the object has lived through, whatever has started the run."""
+        return self.input.last_tick
 
     def get(
         self,
@@ -203,7 +209,7 @@ class Cluster:
             unanswered = [one for one, answer in zip(requests, answers, strict=True) if answer is None]
             if not unanswered:
                 return [answer for answer in answers if answer is not None]
-            if are_reads and (cached := _cached_reads.try_read(unanswered)) is not None:
+            if are_reads and (cached := _cached_reads.try_read(well_formed(unanswered))) is not None:
                 results = iter(cached)
                 return [answer or Result(next(results)) for answer in answers]
             self._suspension = Output().read(*unanswered) if are_reads else Output(*unanswered).again()

@@ -8,6 +8,7 @@ from typing import Any
 from componentize_py_types import Err  # type: ignore[import-not-found]
 
 from . import _cached_reads, _warm_up, handlers, wire
+from ._well_formed import well_formed
 from .errors import HandlerError
 from .inputs import Input
 
@@ -24,7 +25,7 @@ class Handler:
 
     def describe(self) -> wire.ModuleDescription:
         """Describes the module's handlers. A reserved handler declares the module's features."""
-        name, listed = "configurator.dev/features", "fresh-random marks-seeding triggers"
+        name, listed = "configurator.dev/features", "fresh-random marks-seeding triggers last-tick"
         features = wire.HandlerDescription(name, listed, wire.View.NONE, wire.Accepts.ONE, None, None)
         return wire.ModuleDescription([*handlers.describe().handlers, features])
 
@@ -33,9 +34,10 @@ class Handler:
         # One byte marks the end of the runtime's seeding, so that `random` stays stable when `secrets` is fresh.
         os.urandom(1)
         try:
-            return handlers.call(handler, Input(input)).to_wire()
+            output: wire.HandlerOutput = well_formed(handlers.call(handler, Input(input)).to_wire())
         except HandlerError as error:
-            raise Err(error.to_wire()) from error
+            raise Err(well_formed(error.to_wire())) from error
+        return output
 
 
 def prepare() -> None:

@@ -7,6 +7,7 @@ refuses non-public addresses unless its operator lists the name.
 from collections.abc import Iterable, Mapping
 
 from . import wire
+from ._well_formed import well_formed
 
 __all__ = ["Headers", "follow", "get", "post", "send"]
 
@@ -26,7 +27,7 @@ def send(
     The header `host` is refused, because the URL determines it. `content-length` must match the body. The host adds an `Idempotency-Key`
     header unless the request has one. The key is the same on every attempt, even after the host restarts.
     """
-    sent = body.encode() if isinstance(body, str) else body
+    sent = well_formed(body).encode() if isinstance(body, str) else body
     pairs = headers.items() if isinstance(headers, Mapping) else headers or ()
     return wire.Operation_Http(wire.HttpRequest(method, url, list(pairs), sent))
 

@@ -98,6 +98,13 @@ class Input:
             return from_argument(passed)
         return [Trigger("resync" if one.event == WatchEvent.RESYNC else "change") for one in self.objects]
 
+    @property
+    def last_tick(self) -> str | None:
+        """The latest time of `watch.schedule` that the object has lived through, whatever has started the run."""
+        passed = _find(self._wire.pass_through_args, ARGUMENT)
+        last: str | None = None if passed is None else document.value(passed)[0].get("lastTick")
+        return last or self.trigger.time
+
     @cached_property
     def parameters(self) -> Any:
         """The Configurator's `spec.parameters`, overlaid with the parameters of the node. Missing parameters count as an empty object."""

@@ -6,6 +6,7 @@ call, and 4 KiB per line. Outside a module, lines go to standard error.
 
 import sys
 
+from ._well_formed import well_formed
 from .wire import Level
 
 __all__ = ["Level", "debug", "error", "info", "line", "trace", "warn"]
@@ -21,7 +22,7 @@ except ImportError:
 
 def line(level: Level, message: str, /, **fields: object) -> None:
     """Logs a line with fields, which stay separate from the message in structured logs."""
-    _send(level, message, [(name, str(value)) for name, value in fields.items()])
+    _send(level, well_formed(message), well_formed([(name, str(value)) for name, value in fields.items()]))
 
 
 def trace(message: str, /, **fields: object) -> None:

@@ -111,6 +111,11 @@ impl Cluster {
         self.input.trigger()
     }
 
+    /// Returns the latest time of `watch.schedule` that the object has lived through, whatever has started the run.
+    pub fn last_tick(&self) -> Option<String> {
+        self.input.last_tick()
+    }
+
     /// Returns an object, or `None` if it does not exist.
     pub fn get<T: DeserializeOwned>(
         &self,

@@ -72,7 +72,7 @@ pub mod export {
         let mut description = registry.describe();
         description.handlers.push(HandlerDescription {
             name: "configurator.dev/features".to_owned(),
-            description: "fresh-random explicit-random triggers".to_owned(),
+            description: "fresh-random explicit-random triggers last-tick".to_owned(),
             view: View::None,
             accepts: Accepts::One,
             parameters_schema: None,

@@ -55,10 +55,7 @@ impl Input {
 
     /// Returns the trigger for each of the [objects](Input::objects), in their order.
     pub fn triggers(&self) -> Vec<Trigger> {
-        let passed: Vec<Value> = CURRENT.with_borrow(|current| {
-            let text = self.arg_json(ARGUMENT).or(current.as_deref());
-            serde_json::from_str(text.unwrap_or("[]")).unwrap_or_default()
-        });
+        let passed = self.passed_triggers();
         let objects = self.objects().iter().enumerate();
         let triggers = objects.map(|(index, object)| match passed.get(index) {
             Some(trigger) => Trigger::from_json(trigger),
@@ -66,6 +63,21 @@ impl Input {
             None => Trigger::Change,
         });
         triggers.collect()
+    }
+
+    /// Returns the latest time of `watch.schedule` that the object has lived through, whatever has started the run.
+    pub fn last_tick(&self) -> Option<String> {
+        let passed = self.passed_triggers();
+        let first = passed.first()?;
+        let time = first.get("lastTick").or(first.get("time"))?;
+        time.as_str().map(str::to_owned)
+    }
+
+    fn passed_triggers(&self) -> Vec<Value> {
+        CURRENT.with_borrow(|current| {
+            let text = self.arg_json(ARGUMENT).or(current.as_deref());
+            serde_json::from_str(text.unwrap_or("[]")).unwrap_or_default()
+        })
     }
 
     pub(crate) fn set_triggers(&mut self, triggers: &[Trigger]) {

@@ -166,7 +166,7 @@ fn validate_manifests(
     Ok(invalid)
 }
 
-/// Warns about each endpoint whose fields a cleanup may lack.
+/// Warns about the fields that a cleanup may lack.
 fn warn_about_ledgers(manifests: &[Manifest]) {
     for manifest in manifests.iter().filter(|one| one.is_configurator()) {
         let Ok(declared) = manifest.configurator() else {
@@ -175,6 +175,19 @@ fn warn_about_ledgers(manifests: &[Manifest]) {
         let (file, name) = (manifest.file.display(), manifest.name());
         for (field, warning) in declared.spec.ledger_warnings() {
             crate::input::warn(format_args!("{file} {name}: {field}: {warning}"));
+        }
+        let spec = &declared.spec;
+        let allows_finalizer = spec.watch.api_version != "v1"
+            || !["Pod", "Node", "Namespace"].contains(&&*spec.watch.kind);
+        if allows_finalizer
+            && spec.deletion.by == configurator_host::resource::DeletionBySpec::Ledger
+            && spec.sets.is_none()
+            && !spec.deletion.phases.is_empty()
+            && spec.ledger_warnings().next().is_none()
+        {
+            crate::input::warn(format_args!(
+                "{file} {name}: spec.deletion.by: with `Ledger`, the cleanup of an object that is deleted while no host runs gets only its name and uid; if it reads other fields, set `by: Finalizer`"
+            ));
         }
     }
 }

@@ -50,9 +50,20 @@ struct StatusBodyCause {
     reason: String,
     #[serde(default)]
     field: String,
+    #[serde(default)]
+    message: String,
 }
 
 impl StatusBody {
+    /// Returns the fields of a custom object that the server has refused because they were null.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn refused_nulls(&self) -> Vec<String> {
+        let causes = self.details.iter().flat_map(|details| &details.causes);
+        let nulls = causes.filter(|cause| configurator_core::nulls::is_about_null(&cause.message));
+        nulls.map(|cause| cause.field.clone()).collect()
+    }
+
     /// Copies the details of a `Status` that kube has decoded.
     pub fn of(status: &kube::core::Status) -> Self {
         Self {
@@ -69,6 +80,7 @@ impl StatusBody {
                     .map(|cause| StatusBodyCause {
                         reason: cause.reason.clone(),
                         field: cause.field.clone(),
+                        message: cause.message.clone(),
                     })
                     .collect(),
             }),

@@ -10,6 +10,8 @@
 pub mod faults;
 pub mod identification;
 pub mod impersonation;
+#[doc(hidden)]
+pub mod mended_apply;
 pub mod objects;
 #[doc(hidden)]
 pub mod race;

@@ -179,7 +179,7 @@ pub async fn apply_json(
 ) -> Result<Value, kube::Error> {
     let request =
         Request::new(api.resource_url()).patch(&path_segment(name), params, &Patch::Apply(body));
-    send_json(api, request).await
+    send_json(api, for_yaml(request)).await
 }
 
 /// Sends a JSON Patch (RFC 6902), and returns the object as JSON.
@@ -205,12 +205,38 @@ pub async fn apply_status(
     params: &PatchParams,
     body: &Value,
 ) -> Result<Value, kube::Error> {
-    let requests = Request::new(api.resource_url());
-    send_json(
-        api,
-        requests.patch_subresource("status", &path_segment(name), params, &Patch::Apply(body)),
-    )
-    .await
+    let (requests, name) = (Request::new(api.resource_url()), path_segment(name));
+    let send = |body: &Value| {
+        let request = requests.patch_subresource("status", &name, params, &Patch::Apply(body));
+        send_json::<Value>(api, for_yaml(request))
+    };
+    let refused_nulls = |error: &kube::Error| match error {
+        kube::Error::Api(status) => crate::faults::StatusBody::of(status).refused_nulls(),
+        _ => Vec::new(),
+    };
+    match send(body).await {
+        Err(refusal) if !refused_nulls(&refusal).is_empty() => {
+            let version_of = |object: &Value| object.pointer("/metadata/resourceVersion").cloned();
+            let mending = crate::mended_apply::mend(
+                (body.clone(), refusal),
+                |body| send(&body),
+                refused_nulls,
+                version_of,
+            );
+            Box::pin(mending).await
+        }
+        result => result,
+    }
+}
+
+/// Spells the body of an apply so that the server reads it unchanged.
+fn for_yaml(request: WriteRequest) -> WriteRequest {
+    let respell = |body: Vec<u8>| {
+        let json = std::str::from_utf8(&body).ok();
+        let safe = json.and_then(configurator_core::document::yaml_safe::for_yaml);
+        safe.map_or(body, String::into_bytes)
+    };
+    Ok(request?.map(respell))
 }
 
 async fn send_json<T: DeserializeOwned>(
@@ -243,7 +269,7 @@ pub async fn apply(
     let name = text(object, "/metadata/name");
     let request =
         Request::new(api.resource_url()).patch(&path_segment(name), params, &Patch::Apply(object));
-    WrittenObject::send(client, request).await?;
+    WrittenObject::send(client, for_yaml(request)).await?;
     if text(object, "/kind") == "CustomResourceDefinition" {
         wait_until_served(client, object).await?;
     }

@@ -16,6 +16,8 @@ pub mod managed_fields;
 pub mod marks;
 mod normalize;
 #[doc(hidden)]
+pub mod owner_ties;
+#[doc(hidden)]
 pub mod ownership;
 #[doc(hidden)]
 pub mod replacement;

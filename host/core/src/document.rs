@@ -1,9 +1,13 @@
 //! JSON documents as text.
 
+mod readable;
+#[doc(hidden)]
+pub mod yaml_safe;
+
 use std::fmt;
 use std::sync::Arc;
 
-use serde::de::{DeserializeOwned, IgnoredAny};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
@@ -13,7 +17,7 @@ pub const MAX_DEPTH: usize = 100;
 /// A well-formed JSON document of at most [`MAX_DEPTH`] levels.
 ///
 /// A document keeps its original text, so it preserves unmodified content byte for byte. This includes numbers beyond 2^53, the order of
-/// keys and unknown fields. Cloning is cheap.
+/// keys and unknown fields. Only half a character, such as `\ud83d`, becomes U+FFFD, as in Kubernetes. Cloning is cheap.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Document(Arc<str>);
 
@@ -32,15 +36,42 @@ pub enum DocumentError {
 }
 
 impl Document {
-    /// Validates the text. The time is linear in its length, and stack usage does not grow with its depth.
+    /// Validates the text with the parser that later reads it. The time is linear in its length.
     ///
     /// # Errors
-    /// Fails if the text is not exactly one JSON value, or is nested too deeply.
+    /// Fails if the text is not exactly one JSON value, is nested too deeply, or has a number beyond the range of `f64`.
     pub fn parse(text: impl Into<Arc<str>>) -> Result<Self, DocumentError> {
         let text = text.into();
         check_depth(&text)?;
-        serde_json::from_str::<IgnoredAny>(&text)
-            .map_err(|e| DocumentError::Malformed(e.to_string()))?;
+        let malformed = |error: serde_json::Error| DocumentError::Malformed(error.to_string());
+        let Err(error) = readable::check(&text) else {
+            return Ok(Self(text));
+        };
+        let mended = readable::without_half_characters(&text).ok_or_else(|| malformed(error))?;
+        readable::check(&mended).map_err(malformed)?;
+        Ok(Self(mended.into()))
+    }
+
+    /// Validates text that the host only passes on. Unlike [`parse`](Self::parse), it accepts a number of any size.
+    ///
+    /// # Errors
+    /// Fails if the text is not exactly one JSON value, or is nested too deeply.
+    #[doc(hidden)]
+    pub fn parse_opaque(text: impl Into<Arc<str>>) -> Result<Self, DocumentError> {
+        let text = text.into();
+        check_depth(&text)?;
+        serde_json::from_str::<serde::de::IgnoredAny>(&text)
+            .map_err(|error| DocumentError::Malformed(error.to_string()))?;
+        let mended = readable::without_half_characters(&text);
+        Ok(Self(mended.map_or(text, Arc::from)))
+    }
+
+    /// Takes JSON that a server or a serializer has written.
+    fn of_written(text: Arc<str>) -> Result<Self, DocumentError> {
+        if readable::is_suspect(&text) {
+            return Self::parse(text);
+        }
+        check_depth(&text)?;
         Ok(Self(text))
     }
 
@@ -51,8 +82,7 @@ impl Document {
     pub fn of(value: &impl Serialize) -> Result<Self, DocumentError> {
         let text = serde_json::to_string(value)
             .map_err(|error| DocumentError::Malformed(error.to_string()))?;
-        check_depth(&text)?;
-        Ok(Self(text.into()))
+        Self::of_written(text.into())
     }
 
     /// Copies JSON that a parser has already validated.
@@ -61,8 +91,7 @@ impl Document {
     /// Fails if it is nested too deeply.
     #[doc(hidden)]
     pub fn from_raw(raw: &RawValue) -> Result<Self, DocumentError> {
-        check_depth(raw.get())?;
-        Ok(Self(raw.get().into()))
+        Self::of_written(raw.get().into())
     }
 
     /// Returns the document `null`.
@@ -105,6 +134,7 @@ impl Document {
     /// Parses the document into a value. 64-bit integers stay exact. Other numbers become `f64`.
     #[must_use]
     pub fn to_value(&self) -> serde_json::Value {
+        // Only an opaque document can fail, and none of those reaches a write.
         serde_json::from_str(&self.0).unwrap_or(serde_json::Value::Null)
     }
 }
@@ -222,6 +252,35 @@ mod tests {
             r#"{"b": 9007199254740993, "a": 1.10, "b": 2}"#,
             expect![[r#"{"b": 9007199254740993, "a": 1.10, "b": 2}"#]],
         );
+    }
+
+    #[test]
+    fn half_a_character_becomes_the_replacement_character() {
+        let text = r#"{"\udc00": ["a\ud83d", "\ud83d\ude80\uDE80", "\\ud83d", "\ud83d\ud83d\ude80é\n"], "b": 1.10}"#;
+        let document = Document::parse(text).unwrap();
+        let expected = serde_json::json!({"\u{fffd}": ["a\u{fffd}", "🚀\u{fffd}", "\\ud83d", "\u{fffd}🚀é\n"], "b": 1.1});
+        assert_eq!(document.to_value(), expected);
+        let raw: Box<RawValue> = serde_json::from_str(text).unwrap();
+        assert_eq!(Document::from_raw(&raw).unwrap(), document);
+        assert_eq!(Document::of(&raw).unwrap(), document);
+    }
+
+    #[test]
+    fn what_no_value_can_hold_is_rejected() {
+        check(
+            "[1e999]",
+            expect!["not well-formed JSON: number out of range at line 1 column 6"],
+        );
+        assert!(Document::parse(r#"{"$serde_json::private::RawValue": "1"}"#).is_err());
+    }
+
+    proptest::proptest! {
+        #[test]
+        fn a_document_never_reads_as_null(units: Vec<u16>, number in proptest::num::f64::NORMAL) {
+            let escaped = String::from_iter(units.iter().map(|unit| format!("\\u{unit:04x}")));
+            let document = Document::parse(format!(r#"["{escaped}", {number:e}]"#)).unwrap();
+            assert_eq!(document.to_value(), serde_json::json!([String::from_utf16_lossy(&units), number]));
+        }
     }
 
     #[test]

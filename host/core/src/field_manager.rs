@@ -77,6 +77,17 @@ pub fn of_released(configurator: &ObjectRef) -> String {
     of_requests(configurator) + RELEASED
 }
 
+/// Returns the name of the Configurator's finalizer.
+#[doc(hidden)]
+#[must_use]
+pub fn finalizer_of(configurator: &ObjectRef) -> String {
+    let ObjectRef { namespace, name } = configurator;
+    match namespace.as_str() {
+        "" => format!("configurator.dev/{name}"),
+        _ => format!("{namespace}.configurator.dev/{name}"),
+    }
+}
+
 /// Returns whether `manager` writes on behalf of any Configurator.
 #[must_use]
 pub fn is_configurator_manager(manager: &str) -> bool {

@@ -20,6 +20,8 @@ pub mod order;
 pub mod plan;
 mod positions;
 pub mod removal;
+#[doc(hidden)]
+pub mod standing;
 
 #[cfg(test)]
 mod tests;

@@ -44,8 +44,12 @@ pub mod layers;
 pub mod lifecycle;
 pub mod loop_guard;
 pub mod machine;
+#[doc(hidden)]
+pub mod managed_versions;
 pub mod metric;
 pub mod module;
+#[doc(hidden)]
+pub mod nulls;
 pub mod output;
 pub mod parking;
 pub mod partition;

@@ -35,6 +35,8 @@ pub struct ObjectRecord<P: Parts> {
     pub finalizer: FinalizerState,
     /// The hash of the object's identity mark.
     pub mark: Option<NonZeroU64>,
+    /// True if the Configurator's entries in `managedFields` have another version than the watched one.
+    pub has_stale_managers: bool,
     /// The facts about the object's set that its inventory lacks.
     pub set: SetFacts,
     /// The facts that the worker takes when the current attempt ends.
@@ -213,6 +215,7 @@ impl<P: Parts> ObjectRecord<P> {
             mut ledger,
             mut finalizer,
             mark,
+            has_stale_managers: _,
             set,
             attempt,
             stable_failure,
@@ -293,6 +296,7 @@ impl<P: Parts> ObjectRecord<P> {
                     is_doubted: false,
                 },
                 mark: None,
+                has_stale_managers: false,
                 set: SetFacts {
                     is_orphaning: false,
                     lacks_inventory: false,
@@ -318,6 +322,7 @@ impl<P: Parts> Default for ObjectRecord<P> {
             ledger: None,
             finalizer: FinalizerState::default(),
             mark: None,
+            has_stale_managers: false,
             set: SetFacts::default(),
             attempt: AttemptFacts::default(),
             stable_failure: None,

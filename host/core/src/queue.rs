@@ -266,7 +266,8 @@ impl<R> Queue<R> {
 
     /// Returns whether no object is running, queued or waiting for a retry. A resync may still be scheduled. A run counts as settled if
     /// only an external change can let it progress. Such a run either waits for members of its set without a deadline, or
-    /// [has polled objects without progress](Self::has_stalled_poll). The retries of an early resync also count as settled.
+    /// [has polled objects without progress](Self::has_stalled_poll). The retries of an early resync also count as settled, and so do the
+    /// objects that wait for the end of a suspension.
     #[must_use]
     pub fn is_settled(&self) -> bool {
         self.is_listed
@@ -276,6 +277,7 @@ impl<R> Queue<R> {
                     .live
                     .as_ref()
                     .is_none_or(|live| live.pending.is_none()),
+                Work::Queued(chain) if self.is_suspended(chain) => true,
                 Work::Paused(_) | Work::Delayed(_) if state.is_recovering() => true,
                 Work::Paused(ticket) => self.paused.get(&ticket).is_some_and(PausedRun::is_settled),
                 Work::Queued(_) | Work::Running(_) | Work::Delayed(_) => false,

@@ -509,7 +509,10 @@ impl Run {
             self.commit_pending_effects();
             return self.on_call_fault(&CallFault::Handler(error));
         }
-        if let Some(set) = output.desired {
+        if let Some(mut set) = output.desired {
+            if let Some(owner) = self.members.first() {
+                set.cut_ties(&owner.object, &owner.uid, is_partial);
+            }
             let requests = &output.requests.resource_requests;
             let names = requests
                 .iter()

@@ -18,6 +18,8 @@ pub(crate) struct Features {
     pub(crate) no_secure_random: bool,
     /// True if the module takes the triggers out of its arguments.
     pub(crate) triggers: bool,
+    /// True if the module takes the time of the latest tick out of its triggers.
+    pub(crate) last_tick: bool,
 }
 
 impl Features {
@@ -36,6 +38,7 @@ impl Features {
             marks_seeding: has("marks-seeding"),
             no_secure_random: has("no-secure-random"),
             triggers: has("triggers"),
+            last_tick: has("last-tick"),
         };
         description
             .handlers

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use configurator_core::document::Document;
 use configurator_core::handler::{HandlerInput, WatchEvent};
-use configurator_core::run::{Run, RunTrigger};
+use configurator_core::run::{Run, RunOrigin, RunTrigger};
+use configurator_core::time::Timestamp;
 use serde::Serialize;
 
 use crate::digest::Digest;
@@ -23,9 +24,25 @@ pub fn add_triggers(input: &mut Arc<HandlerInput>, run: &Run, module: &Module) {
         WatchEvent::Resync => RunTrigger::Resync,
         WatchEvent::Added | WatchEvent::Modified | WatchEvent::Deleted => RunTrigger::Change,
     });
-    if module.metadata.features.triggers && triggers().ne(inferred) {
-        set(input, TRIGGERS, &Vec::from_iter(triggers()));
+    let features = module.metadata.features;
+    let last_tick = |origin: &RunOrigin| origin.last_tick().filter(|_| features.last_tick);
+    let has_ticks = || run.origins().any(|origin| last_tick(&origin).is_some());
+    if features.triggers && (triggers().ne(inferred) || has_ticks()) {
+        let passed = run.origins().map(|origin| PassedTrigger {
+            last_tick: last_tick(&origin),
+            trigger: origin.trigger,
+        });
+        set(input, TRIGGERS, &Vec::from_iter(passed));
     }
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct PassedTrigger {
+    #[serde(flatten)]
+    trigger: RunTrigger,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    last_tick: Option<Timestamp>,
 }
 
 /// Gives a call without a key other secure random numbers than the earlier runs of the same content had. They stay predictable.

@@ -7,9 +7,7 @@ use std::time::Duration;
 
 use configurator_core::ceiling::Ceiling;
 use configurator_core::configurator::Configurator;
-use configurator_core::desired::marks;
 use kube::ResourceExt as _;
-use serde_json::json;
 
 use crate::declaration::permissions::WatchedResource;
 use crate::resource::machine::{ErrorActionSpec, NodeRetrySpec, StatePlaceSpec, StateSpec};
@@ -210,13 +208,6 @@ impl Overrides {
             spec.status_conditions && !watched.has_status,
             "spec.statusConditions",
             "the watched kind has no status subresource",
-        );
-        let mut probe = json!({"metadata": {"annotations": {marks::UNDO: "1"}}});
-        watch.fields.apply(&mut probe);
-        self.ignored(
-            configurator.undo().is_some() && marks::annotation(&probe, marks::UNDO).is_none(),
-            "spec.sets.undo",
-            "needs .metadata.annotations in spec.watch.fields",
         );
     }
 

@@ -64,11 +64,7 @@ fn version_of(metadata: &ObjectMeta) -> Option<u64> {
 /// ClusterConfigurator.
 #[must_use]
 pub fn finalizer_name(configurator: &ObjectRef) -> String {
-    let ObjectRef { namespace, name } = configurator;
-    match namespace.as_str() {
-        "" => format!("configurator.dev/{name}"),
-        _ => format!("{namespace}.configurator.dev/{name}"),
-    }
+    configurator_core::field_manager::finalizer_of(configurator)
 }
 
 impl Finalizer {

@@ -596,7 +596,14 @@ impl StateStore {
         if let Some(metadata) = object.get_mut("metadata") {
             configurator_core::restore::hide_marks(metadata, &configurator.key);
         }
+        let controls = (object
+            .get("metadata")
+            .filter(|_| configurator.sets.is_some()))
+        .and_then(configurator_core::desired::marks::controls_in);
         configurator.watch.fields.apply(&mut object);
+        if let Some(controls) = &controls {
+            json_patch::merge(&mut object, controls);
+        }
         Document::of(&object).map_err(|error| {
             let message = format!(
                 "the object {} cannot be passed to a handler: {error}",

@@ -34,14 +34,6 @@ pub(super) async fn request(
             configurator.key
         )));
     }
-    let mut probe = json!({"metadata": {"annotations": {marks::UNDO: "1"}}});
-    configurator.watch.fields.apply(&mut probe);
-    if marks::annotation(&probe, marks::UNDO).is_none() {
-        return Err(PreviewError::Invalid(format!(
-            "{} cannot see undo requests; add .metadata.annotations to spec.watch.fields",
-            configurator.key
-        )));
-    }
     runner.origins.load_one(owner.uid()).await?;
     let stored = runner.sets.history(configurator, owner.uid()).await?;
     let restorable = stored.history.restorable();

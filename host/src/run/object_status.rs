@@ -319,7 +319,14 @@ impl<'a> StatusUpdate<'a> {
                 .cloned();
             conditions::update(&mut status, &before, self.progress, generation, now);
         }
-        (status != before).then_some(status)
+        // An entry in a version that the CRD drops would block all applies.
+        let is_stale = objects::items(object, "/metadata/managedFields")
+            .iter()
+            .any(|entry| {
+                objects::text(entry, "/manager") == manager
+                    && entry.get("apiVersion") != object.get("apiVersion")
+            });
+        (status != before || is_stale).then_some(status)
     }
 }
 

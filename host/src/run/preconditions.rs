@@ -50,6 +50,8 @@ enum Obstacle {
     PendingCleanup(String),
     /// The successor with this uid has begun.
     Superseded(String),
+    /// The object has left the selection, and has had its cleanup. Only its set keeps its finalizer.
+    CleanedUp,
     Fault(Fault),
 }
 
@@ -67,8 +69,8 @@ pub(crate) struct Preconditions {
     pub(crate) namesakes: Vec<Option<Namesakes>>,
     /// The predecessors that the worker knows. The check removes those that are done.
     pub(crate) predecessors: Arc<Mutex<BTreeSet<(ObjectRef, String)>>>,
-    /// True for the cleanup of a machine whose object may only have left the selection.
-    pub(crate) may_undo_machine: bool,
+    /// True for the cleanup of an object that may only have left the selection.
+    pub(crate) may_be_deselected: bool,
     pub(crate) attempts: Attempts,
     pub(crate) jitter: u64,
     pub(crate) permit: Option<Arc<Permit>>,
@@ -104,7 +106,18 @@ impl Preconditions {
         namesakes: Option<&Namesakes>,
     ) -> Result<(), Obstacle> {
         self.restore_finalizer(member).await?;
-        self.end_machine(member).await?;
+        if self.may_be_deselected {
+            self.end_machine(member).await?;
+            self.check_untended(member).await?;
+        }
+        if self.context.has_stale_managers(&member.uid) {
+            let renewing =
+                self.context
+                    .renew_managers(&self.configurator, member, self.permit.as_deref());
+            if let Err(fault) = renewing.await {
+                tracing::warn!(object = %member.key, %fault, "cannot renew the host's entries in managedFields; the host retries in the next run");
+            }
+        }
         match (&self.context.ledger, namesakes) {
             (ledger, Some(Namesakes::Earlier(earlier))) => {
                 // An entry that the object wrote while it waits would cancel the cleanup.
@@ -155,8 +168,7 @@ impl Preconditions {
 
     /// Keeps a machine from continuing as if nothing had happened, if its object is selected again after this cleanup.
     async fn end_machine(&self, RunMember { key, uid, .. }: &RunMember) -> Result<(), Fault> {
-        let Some(machine) = (self.context.machine.as_ref()).filter(|_| self.may_undo_machine)
-        else {
+        let Some(machine) = &self.context.machine else {
             return Ok(());
         };
         if matches!(self.context.read_watched(key, uid).await, Ok(None)) {
@@ -164,6 +176,18 @@ impl Preconditions {
         }
         let fences = Permit::fences_of(self.permit.as_deref());
         machine.store.records().record_cleanup(uid, fences).await
+    }
+
+    /// Keeps each listing from repeating the cleanup of an owner that no longer matches.
+    async fn check_untended(&self, RunMember { key, uid, .. }: &RunMember) -> Result<(), Obstacle> {
+        if let (Some(sets), None) = (&self.context.sets, self.configurator.teardown())
+            && sets.is_untended(key, uid).await?
+            && let Some(owner) = self.context.read_watched(key, uid).await?
+            && owner.metadata.deletion_timestamp.is_none()
+        {
+            return Err(Obstacle::CleanedUp);
+        }
+        Ok(())
     }
 
     async fn record(&self, ledger: &Ledger, member: &RunMember) -> Result<(), Fault> {
@@ -224,6 +248,7 @@ impl Preconditions {
                 }
                 finish
             }
+            Obstacle::CleanedUp => Finish::Succeeded,
             Obstacle::Superseded(successor) => {
                 let message = format!(
                     "the host skips the cleanup, because it has already run for a new object with this name (uid {successor})"

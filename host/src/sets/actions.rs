@@ -78,6 +78,8 @@ pub(super) struct PreparedAction {
     generation: Option<u64>,
     /// True if the member has `spec.replicas`.
     pub(super) has_replicas: bool,
+    /// True if the member is a headless Service.
+    pub(super) is_headless: bool,
     /// The nonce of a member whose uid the inventory does not have yet.
     pub(super) unconfirmed: Option<String>,
     pub(super) step: PreparedStep,
@@ -216,6 +218,7 @@ impl PreparedAction {
             version: seen.and_then(|seen| seen.version),
             generation: seen.and_then(|seen| seen.generation),
             has_replicas: seen.is_some_and(|seen| seen.replicas.is_some()),
+            is_headless: seen.is_some_and(|seen| seen.is_headless),
             unconfirmed: member
                 .filter(|member| member.uid.is_none())
                 .map(|member| member.nonce.clone()),

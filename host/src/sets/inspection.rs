@@ -9,6 +9,7 @@ use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::graph::member::{Member, MemberKey};
 use configurator_core::graph::observation::{Health, Presence};
 use configurator_core::graph::plan::Action;
+use configurator_core::graph::standing::Rollout;
 use configurator_core::run::{Run, RunMember};
 use futures::{StreamExt as _, stream};
 
@@ -201,6 +202,18 @@ impl Survey {
             if let Finding::Changed | Finding::Deleted = finding {
                 survey.drifted.insert(key.clone());
             }
+            let held = match set
+                .members
+                .standing(key)
+                .and_then(|standing| standing.rollout.as_ref())
+            {
+                Some(Rollout::Held(reason)) => Some(Health::Waiting(reason.clone())),
+                Some(Rollout::Open) | None => None,
+            };
+            let finding = match (finding, &held) {
+                (Finding::Checked(Health::Ready), Some(held)) => Finding::Checked(held),
+                (finding, _) => finding,
+            };
             match finding.verdict(
                 listed
                     .as_ref()
@@ -258,7 +271,7 @@ fn finding<'a>(set: &'a LiveSet, key: &MemberKey, member: &Member) -> Option<Fin
         _ if known.is_done || !has_entries && set.stored.completions.has(&member.nonce) => {
             Finding::Checked(&Health::Ready)
         }
-        _ if member.uid.is_none() => Finding::Pending,
+        _ if member.uid.is_none() || receipt.failed.is_some() => Finding::Pending,
         _ => Finding::Deleted,
     })
 }

@@ -103,6 +103,9 @@ impl LiveSet {
         } else {
             digest
         };
+        if digest == Some(&job.digest) {
+            self.observe_failure(key, object, &job.object);
+        }
         let completed = CompletedJob {
             object: job.object,
             inventory: (!expires).then(|| self.stored.uid().to_owned()),
@@ -137,7 +140,10 @@ impl LiveSet {
 
     /// Tells the plans whether the Job of the current entry may be absent. A Job that a person deletes runs again.
     pub(super) fn update_done(&mut self, key: &MemberKey) {
-        let is_done = self.job_entry(key).is_some_and(|job| {
+        let job = self.job_entry(key);
+        let failure = (job.as_ref()).and_then(|job| self.failure_of(key, &job.nonce, &job.object));
+        (self.members).change_standing(key, |standing| standing.failure = failure);
+        let is_done = job.is_some_and(|job| {
             let completions = &self.stored.completions;
             if self
                 .completion_of(&job)

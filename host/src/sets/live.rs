@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use configurator_core::desired::check::CheckedSet;
 use configurator_core::desired::marks::{self, SetId};
-use configurator_core::desired::{Content, DesiredEntry};
+use configurator_core::desired::{Content, DesiredEntry, owner_ties};
 use configurator_core::document::Document;
 use configurator_core::field;
 use configurator_core::graph::member::MemberKey;
@@ -16,6 +16,7 @@ use configurator_core::graph::members::Members;
 use configurator_core::graph::observation::{
     Health, MemberOwner, Presence, PresentMember, Rejection, RejectionKind,
 };
+use configurator_core::graph::standing::Rollout;
 use configurator_core::request::Readiness;
 use configurator_core::retry::Attempts;
 use configurator_core::time::Timestamp;
@@ -79,6 +80,8 @@ pub(crate) struct LiveSet {
     pub(super) is_partial: bool,
     /// The redactor of the run that returned the entries.
     pub(super) redactor: Option<Arc<Redactor>>,
+    /// The time at which someone last asked this host for a retry.
+    pub(super) retried_at: Option<Timestamp>,
     /// True once the deletion of all members has started.
     is_terminating: bool,
 }
@@ -229,6 +232,7 @@ impl LiveSet {
             has_faulty_entry: false,
             is_partial: false,
             redactor: None,
+            retried_at: None,
             is_terminating: false,
         }
     }
@@ -256,6 +260,8 @@ impl LiveSet {
             };
             known.observation.rejection = None;
             self.attempts.remove(&graph_entry.key);
+            (self.members)
+                .change_standing(&graph_entry.key, |standing| standing.needs_repair = false);
         }
         self.seen
             .reserve(desired.entries.len().saturating_sub(self.seen.len()));
@@ -305,6 +311,15 @@ impl LiveSet {
     ) -> bool {
         self.observed_at = now;
         let Some(object) = object else {
+            // A Job that runs again may need its dependencies, so it is no repair.
+            let was_applied = self.has_current_entry(key) && !super::jobs::can_complete(key);
+            self.members.change_standing(key, |standing| {
+                standing.rollout = None;
+                standing.needs_repair |= was_applied;
+            });
+            if super::jobs::is_job(key) {
+                self.observe_absent_job(key);
+            }
             self.seen.remove(key);
             let known = self.members.get_mut(key);
             let has_changed = known.observation.found != Presence::Absent;
@@ -346,6 +361,13 @@ impl LiveSet {
             health = Health::Waiting("the handler waits for its result".to_owned());
         }
         seen.wait = wait;
+        seen.refers_to_owner = owner_ties::refers_to(object, &self.stored.owner.uid);
+        let needs_repair = differs
+            && desired.is_some_and(|(_, entry)| seen.digest.as_deref() == Some(&*entry.digest));
+        let rollout = self.rollout(key, object);
+        let has_new_standing = self.members.change_standing(key, |standing| {
+            (standing.rollout, standing.needs_repair) = (rollout, needs_repair);
+        });
         // Without the entries, the host cannot tell whether the content is right.
         if !differs && self.desired.is_some() {
             seen.settled = Some(content);
@@ -374,6 +396,7 @@ impl LiveSet {
             known.observation.rejection = None;
         }
         known.observation.found = found;
+        let has_changed = has_changed || has_new_standing;
         self.completed.take_if(|_| has_changed);
         self.seen.insert(key.clone(), seen);
         if let Some(backoff) = self.contention_backoff(key) {
@@ -382,13 +405,9 @@ impl LiveSet {
         has_changed
     }
 
-    fn health(
-        &self,
-        key: &MemberKey,
-        object: &Value,
-        seen: &MemberSnapshot,
-    ) -> (Health, Option<Wait>) {
-        let rules = match &self.desired {
+    /// Returns the conditions of a member, and whether it needs a status.
+    fn rules_of(&self, key: &MemberKey) -> Option<(&Conditions, bool)> {
+        match &self.desired {
             Some(desired) => desired
                 .entry_of(key)
                 .map(|(_, entry)| (&entry.conditions, desired.needs_status(entry.kind.as_ref()))),
@@ -396,8 +415,34 @@ impl LiveSet {
                 .recalled
                 .get(key)
                 .map(|(conditions, needs_status)| (conditions, *needs_status)),
-        };
-        let Some((conditions, needs_status)) = rules else {
+        }
+    }
+
+    /// Returns the incomplete rollout of a member. An entry with its own condition of readiness decides that alone.
+    fn rollout(&self, key: &MemberKey, object: &Value) -> Option<Rollout> {
+        let rollout = Rollout::of(object)?;
+        match self.rules_of(key)?.0.ready_when {
+            ReadyWhen::Healthy => Some(rollout),
+            _ => Some(Rollout::Open),
+        }
+    }
+
+    /// Returns whether the member had the digest of its current entry when the host last read it.
+    fn has_current_entry(&self, key: &MemberKey) -> bool {
+        let entry = self
+            .desired
+            .as_ref()
+            .and_then(|desired| desired.entry_of(key));
+        entry.is_some_and(|(_, entry)| self.is_applied(key, entry))
+    }
+
+    fn health(
+        &self,
+        key: &MemberKey,
+        object: &Value,
+        seen: &MemberSnapshot,
+    ) -> (Health, Option<Wait>) {
+        let Some((conditions, needs_status)) = self.rules_of(key) else {
             return (Health::Ready, None);
         };
         let is_delayed = seen
@@ -534,6 +579,7 @@ impl LiveSet {
                 desired.by_key.contains_key(key)
                     && is_settled(&known.observation.found)
                     && known.observation.rejection.is_none()
+                    && self.members.standing(key).is_none()
                     && self
                         .seen
                         .get(key)

@@ -41,7 +41,7 @@ pub(super) fn outcome_and_status(
 ) -> (AttemptEnd, ObjectSetStatus) {
     match state {
         PlannedState::Desired(plan, checked, change) => (
-            end_of_plan(plan, checked, change),
+            end_of_plan(plan, checked, change, members),
             status::of_plan(plan, &checked.graph, change, members),
         ),
         PlannedState::Deletion(deletion, blocked_reason) => (
@@ -82,7 +82,7 @@ pub(super) fn counts(state: &PlannedState<'_>) -> MemberCounts {
     counts
 }
 
-fn end_of_plan(plan: &Plan, checked: &CheckedSet, change: &str) -> AttemptEnd {
+fn end_of_plan(plan: &Plan, checked: &CheckedSet, change: &str, members: &Members) -> AttemptEnd {
     match plan.state {
         SetState::Ready => AttemptEnd::Complete,
         SetState::Progressing => AttemptEnd::Waiting(plan.wake_at),
@@ -99,7 +99,11 @@ fn end_of_plan(plan: &Plan, checked: &CheckedSet, change: &str) -> AttemptEnd {
             let removals = plan.removals.iter();
             let failed =
                 failed.chain(removals.filter_map(|(key, state)| failed_removal(key, state)));
-            AttemptEnd::Failed(combined_fault(failed.collect()))
+            let mut fault = combined_fault(failed.collect());
+            if let Some(prunes) = plan.waiting_prunes(&checked.graph, members) {
+                fault.message = format!("{}; {prunes}", fault.message);
+            }
+            AttemptEnd::Failed(fault)
         }
     }
 }

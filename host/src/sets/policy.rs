@@ -29,6 +29,12 @@ pub(super) fn with_last_value(text: String, owner: &Value) -> String {
     }
 }
 
+/// Returns whether the policy is a path at which the owner has no value.
+pub(super) fn is_absent(text: &str, owner: &Value) -> bool {
+    text.starts_with(['$', '.', '['])
+        && Projection::parse(&[text]).is_ok_and(|path| path.first(owner).is_none_or(Value::is_null))
+}
+
 const POLICIES: [TerminationPolicy; 4] = [
     TerminationPolicy::DoNotTerminate,
     TerminationPolicy::KeepVolumes,

@@ -33,6 +33,11 @@ pub(super) enum Refusal {
     Other,
 }
 
+/// Returns whether an apply has failed because an entry in `managedFields` has a version that the CRD has dropped.
+pub(super) fn names_removed_version(fault: &Fault) -> bool {
+    (fault.message).contains("request to convert CR to an invalid group/version")
+}
+
 impl Refusal {
     pub(super) fn of(fault: &Fault) -> Self {
         match (fault.kind, fault.status) {

@@ -47,6 +47,8 @@ pub(crate) struct Sets {
     reports_every_change: AtomicBool,
     state: Mutex<RegistryState>,
     facts: Part<SetFacts>,
+    /// The time at which someone last asked for a retry.
+    retried_at: Mutex<Option<Timestamp>>,
     /// Hashes the member keys of idle sets.
     hasher: RandomState,
     /// Signals a change of the kinds to watch.
@@ -232,9 +234,19 @@ impl Sets {
             reports_every_change: AtomicBool::new(reports_every_change),
             state: Mutex::default(),
             facts: Part::detached(),
+            retried_at: Mutex::default(),
             hasher: RandomState::new(),
             kinds_changed: Notify::new(),
         }
+    }
+
+    /// Lets the Jobs that have failed so far run again once they have expired.
+    pub(crate) fn retry_jobs(&self, now: Timestamp) {
+        *self.retried_at.lock() = Some(now);
+    }
+
+    pub(super) fn retried_at(&self) -> Option<Timestamp> {
+        *self.retried_at.lock()
     }
 
     /// Makes every later event of a member object start a run, because a handler reads members.
@@ -272,6 +284,12 @@ impl Sets {
     /// Fails if the API request fails.
     pub(crate) async fn has_inventory(&self, owner: &ObjectRef, uid: &str) -> Result<bool, Fault> {
         self.inventories.exists(&identity(owner, uid)).await
+    }
+
+    /// Returns whether an owner has left the selection, and its cleanup has succeeded since.
+    pub(crate) async fn is_untended(&self, owner: &ObjectRef, uid: &str) -> Result<bool, Fault> {
+        let status = self.inventories.status(&identity(owner, uid)).await?;
+        Ok(status.as_ref().and_then(State::of) == Some(State::Untended))
     }
 
     /// Returns the owner, its uid and the name of each inventory. Returns none without the permission, which the Configurator's status

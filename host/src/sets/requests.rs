@@ -6,7 +6,7 @@
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::desired::marks::{self, Marks, PRUNING};
 use configurator_core::desired::replacement::Purpose;
-use configurator_core::desired::{DesiredEntry, managed_fields};
+use configurator_core::desired::{DesiredEntry, managed_fields, owner_ties};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field_manager;
@@ -167,14 +167,7 @@ impl<'a> MemberRequests<'a> {
         let mut owned = managed_fields::owned_by(&set_manager, live);
         marks::remove(&mut owned);
         // The garbage collector would delete a member that still refers to its owner.
-        if let Some(Value::Array(references)) = owned.pointer_mut("/metadata/ownerReferences") {
-            references.retain(|reference| {
-                self.run
-                    .members()
-                    .iter()
-                    .all(|owner| owner.uid != text(reference, "/uid"))
-            });
-        }
+        self.remove_owner_reference(&mut owned);
         let mut transfer = request(KubernetesVerb::Apply, key, kind);
         transfer.body = Some(document(&owned)?);
         transfer.precondition = Some(precondition(uid, None));
@@ -187,6 +180,30 @@ impl<'a> MemberRequests<'a> {
             self.authorize(transfer, &released)?,
             self.authorize(unmark, &set_manager)?,
         ])
+    }
+
+    /// Builds the request that applies the set's fields of a member again, without the reference to the owner. Returns `None` if the set
+    /// has not applied one.
+    pub(super) fn without_owner_reference(
+        self,
+        (key, kind): (&MemberKey, &ServedKind),
+        live: &Value,
+    ) -> Result<Option<AuthorizedOperation>, Fault> {
+        let manager = field_manager::of_sets(self.configurator());
+        let mut owned = managed_fields::owned_by(&manager, live);
+        if !self.remove_owner_reference(&mut owned) {
+            return Ok(None);
+        }
+        let mut apply = request(KubernetesVerb::Apply, key, kind);
+        apply.body = Some(document(&owned)?);
+        let version = text(live, "/metadata/resourceVersion");
+        apply.precondition = Some(precondition(text(live, "/metadata/uid"), Some(version)));
+        self.authorize(apply, &manager).map(Some)
+    }
+
+    fn remove_owner_reference(self, object: &mut Value) -> bool {
+        let owner = self.run.members().first();
+        owner.is_some_and(|owner| owner_ties::remove_reference(object, &owner.uid))
     }
 
     fn configurator(self) -> &'a ObjectRef {

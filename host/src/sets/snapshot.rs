@@ -26,6 +26,10 @@ pub(super) struct MemberSnapshot {
     pub(super) status_before: Option<u64>,
     /// The StorageClass, if the object is a volume claim that no Pod has asked for.
     pub(super) unused_class: Option<Box<str>>,
+    /// True if the object has an owner reference to the owner of its set.
+    pub(super) refers_to_owner: bool,
+    /// True if the object is a headless Service.
+    pub(super) is_headless: bool,
     /// What the object waits for, if it is waiting although the rules of its kind find it healthy.
     pub(super) wait: Option<super::waits::Wait>,
 }
@@ -53,6 +57,8 @@ impl MemberSnapshot {
             status,
             status_before: status_before(before, generation, status, source),
             unused_class: super::waits::class_of_unused_claim(object).map(Box::from),
+            refers_to_owner: false,
+            is_headless: configurator_core::desired::ownership::is_headless(object),
             wait: None,
         }
     }
@@ -120,6 +126,8 @@ mod tests {
     fn status_before_holds_the_status_at_the_last_generation_change() {
         let snapshot = |generation, status, status_before| MemberSnapshot {
             unused_class: None,
+            refers_to_owner: false,
+            is_headless: false,
             wait: None,
             replicas: None,
             version: None,

@@ -25,7 +25,7 @@ macro_rules! states {
 
 states! {
     /// The state of a set.
-    State: Progressing, Ready, Failed, Unconfirmed, Suspended, Drifted, Deleting, Kept
+    State: Progressing, Ready, Failed, Unconfirmed, Suspended, Drifted, Untended, Deleting, Kept
 }
 
 states! {

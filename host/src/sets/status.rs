@@ -77,13 +77,19 @@ pub(super) fn of_plan(
         _ => held,
     };
     let removals = of_removals(&plan.removals, members);
-    status(
+    let mut status = status(
         state,
         ready.count(),
         members,
         unready.chain(removals).collect(),
         unconfirmed,
-    )
+    );
+    match plan.waiting_prunes(graph, members) {
+        Some(prunes) if state == State::Ready => status.waiting_for = prunes,
+        Some(prunes) => status.waiting_for = format!("{}; {prunes}", status.waiting_for),
+        None => {}
+    }
+    status
 }
 
 /// Returns the status of a set whose owner is being deleted. `blocked_reason` is the reason why the host may not delete any member yet.
@@ -109,9 +115,10 @@ pub(super) fn of_deletion(
 pub(super) fn mark_suspended(status: &mut ObjectSetStatus) {
     let is_complete = is_ready(status);
     status.state = State::Suspended.name().to_owned();
-    if !is_complete {
-        status.waiting_for = format!("the owner has the annotation {}: \"true\"", marks::SUSPEND);
-    }
+    status.waiting_for = match is_complete {
+        true => String::new(),
+        false => format!("the owner has the annotation {}: \"true\"", marks::SUSPEND),
+    };
 }
 
 /// Returns the message that explains why the host does not execute the change with this name.
@@ -242,7 +249,7 @@ pub(super) fn counts(status: &ObjectSetStatus, members: MemberCounts) -> SetCoun
     SetCounts {
         state: state.name(),
         unready_since: since
-            .filter(|_| !matches!(state, State::Ready | State::Suspended))
+            .filter(|_| !matches!(state, State::Ready | State::Suspended | State::Untended))
             .map(|since| since.as_millis() / 1000),
         members,
     }

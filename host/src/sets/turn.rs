@@ -157,6 +157,12 @@ impl<'a> Attempt<'a> {
                 {
                     continue;
                 }
+                if let (Goal::Desired(..), None) = (goal, hold)
+                    && !set.exposed_members().is_empty()
+                    && Box::pin(actions.remove_owner_references(set)).await?
+                {
+                    continue;
+                }
                 let (mut end, mut status) = outcome_and_status(&planned.state, &set.members);
                 if let (AttemptEnd::Waiting(wake_at), Goal::Desired(..)) = (&mut end, goal) {
                     *wake_at = self.waits.next_end(set).into_iter().chain(*wake_at).min();

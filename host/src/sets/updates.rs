@@ -130,6 +130,7 @@ impl<'a> Update<'a> {
             || is_drift
             || is_secret
             || copies_values
+            || prepared.is_headless
             || self.entry.has_completed
         {
             attempt.live = self.read().await?;
@@ -164,8 +165,21 @@ impl<'a> Update<'a> {
             )
             .await?;
         }
+        if ownership::drops_headless(&self.desired(&attempt.live), &attempt.live, &self.manager) {
+            let message = "spec.clusterIP is immutable: the server would accept the entry, and leave the Service headless";
+            let fault = Fault {
+                status: Some(422),
+                ..Fault::new(FaultKind::ResourceMutation, message)
+            };
+            return self.replace_or_fail(&attempt, fault).await;
+        }
         // The first apply has no force, because only a conflict shows that another manager is involved.
         let mut response = self.apply(&attempt).await;
+        if (response.as_ref()).is_err_and(super::refusals::names_removed_version)
+            && Box::pin(self.renew_managers(&mut attempt)).await?
+        {
+            response = self.apply(&attempt).await;
+        }
         if let Err(fault) = &response
             && Refusal::of(fault) == Refusal::FieldConflict
             && self.take_back(&mut attempt, is_adopted, is_drift).await?
@@ -194,14 +208,23 @@ impl<'a> Update<'a> {
                 if self.is_unchanged(&attempt.live) {
                     return self.repair_what_is_mutable(&attempt).await;
                 }
-                if self.declared.on_immutable == OnImmutable::Recreate {
-                    let template = self.check_replacement(&attempt.live, &fault).await?;
-                    return Ok(ActionOutcome::Replaceable(fault, template));
-                }
-                Err(fault)
+                self.replace_or_fail(&attempt, fault).await
             }
             response => self.actions.on_written(self.member, response).await,
         }
+    }
+
+    /// Returns the outcome of a change to an immutable field.
+    async fn replace_or_fail(
+        &self,
+        attempt: &Attempt,
+        fault: Fault,
+    ) -> Result<ActionOutcome, Fault> {
+        if self.declared.on_immutable != OnImmutable::Recreate {
+            return Err(fault);
+        }
+        let template = self.check_replacement(&attempt.live, &fault).await?;
+        Ok(ActionOutcome::Replaceable(fault, template))
     }
 
     /// Returns whether the member has received the object of this very entry.
@@ -414,6 +437,17 @@ impl<'a> Update<'a> {
                     format!("{} is gone", self.member.0),
                 )
             })
+    }
+
+    /// Moves the Configurator's entries in `managedFields` to the version of the entry. Returns whether there were any.
+    async fn renew_managers(&self, attempt: &mut Attempt) -> Result<bool, Fault> {
+        attempt.live = self.read().await?;
+        let renewed = configurator_core::managed_versions::renewed(
+            crate::objects::items(&attempt.live, "/metadata/managedFields"),
+            &self.actions.run.configurator().key,
+            text(&attempt.live, "/apiVersion"),
+        );
+        self.reassign(renewed.map(Value::Array), attempt).await
     }
 
     /// Writes these `managedFields`. Returns whether there were any.

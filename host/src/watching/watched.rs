@@ -248,6 +248,24 @@ impl LazyObject {
         crate::objects::items(self.metadata(), "/managedFields")
     }
 
+    /// Returns whether an entry of `managedFields` that may be the Configurator's has another version than the watched one.
+    pub(crate) fn has_stale_managers(&self, configurator: &ObjectRef, api_version: &str) -> bool {
+        #[derive(Deserialize)]
+        #[serde(rename_all = "camelCase")]
+        struct Entry<'a> {
+            #[serde(borrow)]
+            manager: Cow<'a, str>,
+            #[serde(borrow)]
+            api_version: Cow<'a, str>,
+        }
+        let entries = self.field(Level::Metadata, MANAGED_FIELDS);
+        let entries = entries.and_then(|text| serde_json::from_str::<Vec<Entry<'_>>>(text).ok());
+        entries.into_iter().flatten().any(|entry| {
+            entry.api_version != api_version
+                && configurator_core::managed_versions::is_own(configurator, &entry.manager)
+        })
+    }
+
     fn metadata(&self) -> &Value {
         self.metadata.get_or_init(|| {
             let mut metadata = self.parse_metadata();
@@ -318,6 +336,9 @@ impl LazyObject {
             .as_object_mut()
             .and_then(|metadata| metadata.remove("managedFields"));
         let watch = &configurator.watch;
+        let controls = (configurator.sets.is_some() && !watch.fields.keeps_all())
+            .then(|| configurator_core::desired::marks::controls_in(&metadata))
+            .flatten();
         let mut fields = Map::new();
         // List items of built-in kinds omit `apiVersion` and `kind`, but watch events include them. Set both, so that the object has the
         // same content in a list and in a watch event.
@@ -350,6 +371,9 @@ impl LazyObject {
             fields.insert(MARK.into(), true.into());
         }
         let mut object = Value::Object(fields);
+        if let Some(controls) = &controls {
+            json_patch::merge(&mut object, controls);
+        }
         // Another endpoint needs a run, even if the Configurator itself has written the field.
         let mut endpoints = configurator.capabilities.endpoint_values(&object);
         if let (false, Value::Object(fields)) = (endpoints.is_empty(), &mut object) {

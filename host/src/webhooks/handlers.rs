@@ -110,6 +110,26 @@ impl AdmissionRequest {
             && (manager == field_manager::of_status(configurator)
                 || manager == field_manager::of_states(configurator))
     }
+
+    /// Returns whether the write has a field manager of the host, and changes only the Configurator's finalizer, its identity mark or
+    /// `managedFields`. A handler that denied those would keep the host from tracking an object that predates the handler.
+    pub(super) fn is_bookkeeping_of(&self, configurator: &ObjectRef) -> bool {
+        let manager = objects::text(&self.options, "/fieldManager");
+        let rest = |object: &Option<Document>| {
+            let mut object = object.as_ref()?.to_value();
+            let metadata = object.get_mut("metadata")?;
+            let finalizer = field_manager::finalizer_of(configurator);
+            let others = objects::items(metadata, "/finalizers")
+                .iter()
+                .filter(|name| **name != *finalizer);
+            let annotations = json!({configurator_core::restore::annotation(configurator): null});
+            let patch = json!({"finalizers": Vec::from_iter(others), "annotations": annotations, "managedFields": null});
+            json_patch::merge(metadata, &patch);
+            Some(object)
+        };
+        (manager == field_manager::HOST || manager == field_manager::of_requests(configurator))
+            && rest(&self.object).is_some_and(|new| Some(new) == rest(&self.old_object))
+    }
 }
 
 /// The webhooks of one generation of a Configurator, with one module.
@@ -255,8 +275,8 @@ impl WebhookHandlers {
         let response = self
             .call(mode, Hook::Convert, input, object.size(), Vec::new(), None)
             .await;
-        attempt.finish(response.into_inner().and_then(|verdict| {
-            let name = objects::text(&original, "/metadata/name");
+        let name = objects::text(&original, "/metadata/name");
+        let converted = response.into_inner().and_then(|verdict| {
             match (
                 verdict.denial(&self.configurator.watch, name),
                 verdict.object,
@@ -267,7 +287,14 @@ impl WebhookHandlers {
                 }
                 (None, _) => Err("the conversion handler returned no object".to_owned()),
             }
-        }))
+        });
+        let key = ObjectRef {
+            namespace: objects::text(&original, "/metadata/namespace").to_owned(),
+            name: name.to_owned(),
+        };
+        attempt.finish(
+            converted.map_err(|error| format!("cannot convert {key} to {api_version}: {error}")),
+        )
     }
 
     fn input(

@@ -92,7 +92,8 @@ async fn verdict(
             .map_err(internal);
     }
     // Any client can choose a field manager, so the user must match too.
-    if request.is_status_of(&handlers.configurator.key)
+    let key = &handlers.configurator.key;
+    if (request.is_status_of(key) || request.is_bookkeeping_of(key))
         && let Some(user) = &request.user_info
     {
         let own = Box::pin(handlers.look_up(hook, handlers.reads.username())).await;

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use configurator_core::canary::Fraction;
 use configurator_core::configurator::Configurator;
+use configurator_core::time::Timestamp;
 use configurator_guest::module::Module;
 use kube::api::ApiResource;
 use tokio::sync::{Notify, watch};
@@ -96,6 +97,7 @@ pub struct WorkerHandle {
     /// The watched kind.
     pub resource: ApiResource,
     pub(crate) cache: ReadCache,
+    pub(super) sets: Option<Arc<crate::sets::Sets>>,
     /// The worker's latest report.
     pub report: watch::Receiver<WorkerReport>,
     pub(super) stop: CancellationToken,
@@ -170,5 +172,11 @@ impl WorkerHandle {
     pub fn retry(&self) {
         // One pending notification covers any number of requests. A worker that has ended has nothing to retry.
         self.retry.notify_one();
+    }
+
+    /// Works like [`retry`](Self::retry) for a person's request, which also runs failed Jobs again that have expired.
+    pub(crate) fn retry_on_request(&self, now: Timestamp) {
+        self.sets.iter().for_each(|sets| sets.retry_jobs(now));
+        self.retry();
     }
 }

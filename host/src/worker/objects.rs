@@ -277,9 +277,14 @@ impl Worker {
             && object.is_deleting()
             && object.has_finalizer(crate::watching::watched::ORPHAN);
         let paths = context.writes.managers.paths_in(object);
+        // Another version needs another worker, so the first sight suffices.
+        let has_stale_managers = self.uid_of(&object.key()) != Some(object.uid())
+            && object
+                .has_stale_managers(&self.parts.configurator.key, &context.resource.api_version);
         context.objects.open(object.uid(), |record| {
             record.handles.renew();
             record.mark = mark;
+            record.has_stale_managers |= has_stale_managers;
             record.set.is_orphaning |= is_orphaning;
             if let Some(version) = object.version() {
                 OwnFields::observe(&mut record.own_fields, paths, version);

@@ -165,11 +165,13 @@ impl Worker {
                 && (context.finalizer.as_ref())
                     .is_some_and(|finalizer| finalizer.is_lost(&member.uid))
         };
-        let may_undo_machine = chain == Chain::Deletion
-            && context.machine.is_some()
+        let may_be_deselected = chain == Chain::Deletion
+            && (context.machine.is_some() || context.sets.is_some())
             && self.parts.configurator.deletion.is_handled()
             && !members.iter().all(is_being_deleted);
-        if !may_undo_machine
+        let has_stale_managers = |member: &RunMember| context.has_stale_managers(&member.uid);
+        if !may_be_deselected
+            && !members.iter().any(has_stale_managers)
             && namesakes.iter().all(Option::is_none)
             && !members.iter().any(has_lost_finalizer)
         {
@@ -181,7 +183,7 @@ impl Worker {
             members: members.to_vec(),
             namesakes,
             predecessors: self.predecessors.known.clone(),
-            may_undo_machine,
+            may_be_deselected,
             attempts,
             jitter: self.parts.seed,
             permit: permit.cloned(),

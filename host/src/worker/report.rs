@@ -153,8 +153,10 @@ impl Worker {
             .series
             .counts(report.counts, report.looping.len());
         self.reporting.has_reported_settled = report.is_settled;
+        // The queued objects of a suspended Configurator wait for a person, not for the host.
+        let rests = self.parts.configurator.suspend && report.is_listed;
         self.parts.reporter.publish(ReconcilerReport {
-            is_bootstrapped: report.is_bootstrapped,
+            is_bootstrapped: report.is_bootstrapped || rests,
             is_settled: report.is_settled,
             has_stalled_poll: report.has_stalled_poll,
         });

@@ -41,7 +41,7 @@ pub fn output(mut output: HandlerOutput) -> HandlerOutput {
 
 fn canonicalize<'d>(documents: impl IntoIterator<Item = &'d mut Document>) {
     for document in documents {
-        *document = Document::parse(text(document.as_str())).unwrap();
+        *document = Document::parse_opaque(text(document.as_str())).unwrap();
     }
 }
 

@@ -192,7 +192,7 @@ fn large_document(items: u32) -> Document {
 }
 
 fn document(text: &str) -> Document {
-    Document::parse(text).unwrap_or_else(|error| panic!("{error}: {text}"))
+    Document::parse_opaque(text).unwrap_or_else(|error| panic!("{error}: {text}"))
 }
 
 fn documents(texts: &[(String, String)]) -> Vec<(String, Document)> {

@@ -257,7 +257,7 @@ fn a_project_keeps_its_lines_or_says_why_it_needs_a_build() -> Result<()> {
     let error = loaded.map(drop).unwrap_err().to_string();
     assert!(error.contains("index.ts:4: TypeError"), "{error}");
 
-    let log = folder.join("sdk/src/log.js");
+    let part = folder.join("sdk/src/well-formed.js");
     for (text, reason) in [
         ("import { parse } from 'yaml'; parse('');", NeedsBuild::Size),
         (
@@ -265,8 +265,8 @@ fn a_project_keeps_its_lines_or_says_why_it_needs_a_build() -> Result<()> {
             NeedsBuild::Import("configurator-sdk".into()),
         ),
         (
-            "import { log } from './sdk/src/log.js'; log.info('');",
-            NeedsBuild::File(log.clone()),
+            "import { wellFormed } from './sdk/src/well-formed.js'; wellFormed('');",
+            NeedsBuild::File(part.clone()),
         ),
     ] {
         assert_eq!(with(text)?, Sources::NeedsBuild(reason));
@@ -274,7 +274,7 @@ fn a_project_keeps_its_lines_or_says_why_it_needs_a_build() -> Result<()> {
     fs::remove_file(folder.join("node_modules/core-js"))?;
     let reason = NeedsBuild::Polyfill("URL".into());
     assert_eq!(with("new URL('a:b');")?, Sources::NeedsBuild(reason));
-    fs::write(&log, fs::read_to_string(&log)? + "// Edited.")?;
+    fs::write(&part, fs::read_to_string(&part)? + "// Edited.")?;
     assert_eq!(with("")?, Sources::NeedsBuild(NeedsBuild::Sdk));
     Ok(())
 }

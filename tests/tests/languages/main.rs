@@ -6,6 +6,7 @@
     reason = "tests"
 )]
 
+mod awkward;
 mod canonical;
 mod case;
 mod ecosystem;

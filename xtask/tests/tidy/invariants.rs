@@ -75,6 +75,80 @@ fn no_select_of_the_host_or_the_embedded_api_chooses_at_random() {
     check(&["host/apiserver/src"], unbiased, expect![""]);
 }
 
+/// These files decode text for messages and comparisons, or text that the host has written itself. Users' data needs an error instead.
+#[test]
+fn no_new_file_decodes_with_loss() {
+    let folders = [
+        &HOST[..],
+        &["host/core/src", "host/guest/src", "host/etcd/src"],
+    ]
+    .concat();
+    check(
+        &folders,
+        "from_utf8_lossy",
+        expect![[r#"
+        host/cluster/src/credential.rs
+        host/cluster/src/secret_errors.rs
+        host/modules/src/chart/listing.rs
+        host/modules/src/oci/client.rs
+        host/modules/src/oci/refusal.rs
+        host/modules/src/oci/source.rs
+        host/sinks/src/configstore/embedded.rs
+        host/sinks/src/http.rs
+        host/sinks/src/kubernetes/exec/faults.rs
+        host/sinks/src/secretstore/embedded.rs
+        host/sinks/src/warnings.rs
+        host/src/declaration/manifest_files.rs
+        host/src/effects/endpoints/echo.rs
+        host/src/effects/endpoints/sigv4.rs
+        host/src/recording/placeholder.rs
+        host/src/recording/scenario.rs
+        host/src/telemetry/redaction/commands.rs
+        host/src/telemetry/redaction/sources.rs
+        host/core/src/kubernetes_call/log.rs
+        host/core/src/request/exec.rs
+        host/guest/src/compiler.rs
+        host/guest/src/log.rs
+        host/etcd/src/credentials.rs
+        host/etcd/src/lib.rs"#]],
+    );
+}
+
+/// These files read what a parser has checked, or what only decides about a message or a shortcut.
+#[test]
+fn no_new_file_takes_unreadable_json_for_a_default() {
+    let folders = [
+        &HOST[..],
+        &["host/core/src", "host/guest/src", "host/etcd/src"],
+    ]
+    .concat();
+    let fallback = r"(json|yaml)::from_(str|slice|value)(::<.*>)?\([^;{]*\)\s*\.unwrap_or(_default\(|\(\S*Null)";
+    check(
+        &folders,
+        fallback,
+        expect![[r#"
+        host/cluster/src/login/exec.rs
+        host/cluster/src/login/oidc.rs
+        host/resource/src/definitions.rs
+        host/sinks/src/kubernetes/verbs.rs
+        host/src/effects/dry_run/kubernetes.rs
+        host/src/effects/endpoints/login/oauth.rs
+        host/src/machine/state_records.rs
+        host/src/sets/inventory/receipts.rs
+        host/src/telemetry/redaction/sources.rs
+        host/src/testplane/support/faulty_api.rs
+        host/src/watching/watched.rs
+        host/core/src/desired/managed_fields.rs
+        host/core/src/desired/marks.rs
+        host/core/src/document.rs
+        host/core/src/identifiers.rs
+        host/core/src/loop_guard/fields.rs
+        host/core/src/loop_guard/trace/targets.rs
+        host/core/src/request/exec.rs
+        host/guest/src/chart.rs"#]],
+    );
+}
+
 #[test]
 fn the_core_has_no_io_clock_or_global_state() {
     let impure = format!("{IO_OR_CLOCK}|std::net|static mut|thread_local!|Mutex|Atomic");
@@ -144,6 +218,7 @@ fn only_the_listed_files_read_without_the_shared_limits_and_decoder() {
             host/build/src/tool.rs
             host/cli/src/registry.rs
             host/cluster/src/login/exec.rs
+            host/core/src/document/yaml_safe.rs
             host/core/src/endpoint/consent.rs
             host/core/src/endpoint/from_object.rs
             host/files/src/reading.rs

@@ -85,7 +85,7 @@ fn logs_and_spans_of_runs_show_only_the_listed_values_without_a_redactor() {
             run/driver/calls.rs: handler=call.handler phase=call.input.context.phase
             run/marking.rs: {message}
             run/object_status.rs: %fault
-            run/preconditions.rs: {message}
+            run/preconditions.rs: %fault {message}
             run/turn/entries.rs: %error expression=text phase=phase.name
             run/turn/storing.rs: %fault
             sets/actions.rs: fault.kind.name() sink=sink.name()

@@ -47,11 +47,9 @@ func key(app *App) configstore.Basic {
 
 func deployment(app *App) *appsv1.Deployment {
 	labels := map[string]string{"app": app.Name}
-	owner := metav1.NewControllerRef(app, app.GroupVersionKind())
-	owner.BlockOwnerDeletion = nil // It needs a further permission on some clusters.
 	return &appsv1.Deployment{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "apps/v1", Kind: "Deployment"},
-		ObjectMeta: metav1.ObjectMeta{Name: app.Name, OwnerReferences: []metav1.OwnerReference{*owner}},
+		ObjectMeta: metav1.ObjectMeta{Name: app.Name},
 		Spec: appsv1.DeploymentSpec{
 			Replicas: app.Spec.Replicas,
 			Selector: &metav1.LabelSelector{MatchLabels: labels},

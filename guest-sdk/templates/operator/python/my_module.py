@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from configurator_sdk import Output, conditions, owners, request
+from configurator_sdk import Output, conditions, request
 from configurator_sdk.cluster import Cluster, Object, desired, reconciler
 from configurator_sdk.configstore import Basic
 
@@ -31,7 +31,7 @@ def deployment(app: Object) -> dict[str, Any]:
     return {
         "apiVersion": "apps/v1",
         "kind": "Deployment",
-        "metadata": {"name": app.name, "ownerReferences": [owners.reference(app)]},
+        "metadata": {"name": app.name},
         "spec": {
             "replicas": app.spec["replicas"],
             "selector": {"matchLabels": labels},

@@ -3,7 +3,6 @@
 import { type Cluster, desired, handlers, Output, reconciler, request } from 'configurator-sdk';
 import * as conditions from 'configurator-sdk/conditions';
 import { Basic } from 'configurator-sdk/configstore';
-import * as owners from 'configurator-sdk/owners';
 
 import type { App } from './app.js';
 
@@ -32,7 +31,7 @@ function deployment(app: App) {
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
-    metadata: { name: app.metadata.name, ownerReferences: [owners.reference(app)] },
+    metadata: { name: app.metadata.name },
     spec: {
       replicas: app.spec.replicas,
       selector: { matchLabels: labels },

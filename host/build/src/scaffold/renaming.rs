@@ -51,6 +51,7 @@ impl<'a> Renaming<'a> {
         }
         let content = match name.as_str() {
             "go.mod" | "go.sum" => content,
+            _ if std::str::from_utf8(&content).is_err() => content,
             _ => {
                 let text = String::from_utf8_lossy(&content);
                 let lines = text.split_inclusive('\n');

@@ -25,7 +25,7 @@ pub(super) fn tone(state: &str) -> Tone {
     match state {
         "Ready" => Tone::Good,
         "Failed" => Tone::Bad,
-        "Waiting" | "Unconfirmed" | "Kept" | "Drifted" => Tone::Waiting,
+        "Waiting" | "Unconfirmed" | "Kept" | "Drifted" | "Untended" => Tone::Waiting,
         "Progressing" | "Writing" | "Deleting" => Tone::Active,
         _ => Tone::Idle,
     }

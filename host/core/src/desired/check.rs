@@ -353,6 +353,14 @@ fn parse_object(object: &Value) -> Result<ParsedEntry, Fault> {
         ));
     }
     let described = object::describe(object).map_err(|error| invalid(error.to_string()))?;
+    for map in ["labels", "annotations"] {
+        let found = object
+            .get("metadata")
+            .and_then(|metadata| metadata.get(map));
+        if found.is_some_and(|found| !found.is_object() && !found.is_null()) {
+            return Err(invalid(format!("`metadata.{map}` must be a map")));
+        }
+    }
     if let Some(name) = reserved_in(object) {
         return Err(invalid(format!(
             "the label or annotation {name:?} is reserved for the host"

@@ -185,7 +185,7 @@ fn has_keys(item: &Value, keys: &str) -> bool {
 }
 
 /// Merges `overlay` into `base`. A list in `overlay` replaces the list in `base`.
-fn merge(base: &mut Value, overlay: Value) {
+pub(crate) fn merge(base: &mut Value, overlay: Value) {
     match (base, overlay) {
         (Value::Object(base), Value::Object(overlay)) => {
             for (name, value) in overlay {

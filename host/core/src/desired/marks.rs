@@ -194,6 +194,18 @@ pub fn reserved_in(object: &Value) -> Option<&'static str> {
     RESERVED.into_iter().find(is_present)
 }
 
+/// Returns the annotations in an owner's metadata that control its set, as a merge patch for the owner. `watch.fields` must not hide them.
+#[doc(hidden)]
+#[must_use]
+pub fn controls_in(metadata: &Value) -> Option<Value> {
+    let annotations = metadata.get("annotations")?;
+    let controls = [SUSPEND, SKIP_PRE_TERMINATE, CONFIRM_PRUNE, ABANDON, UNDO].into_iter();
+    let controls: serde_json::Map<String, Value> = controls
+        .filter_map(|name| Some((name.to_owned(), annotations.get(name)?.clone())))
+        .collect();
+    (!controls.is_empty()).then(|| serde_json::json!({"metadata": {"annotations": controls}}))
+}
+
 /// Returns whether the annotation [`CONFIRM_PRUNE`] of an owner lists this value.
 #[doc(hidden)]
 #[must_use]

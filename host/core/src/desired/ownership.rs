@@ -234,6 +234,23 @@ pub fn leaves_rolling_update(desired: &Value) -> bool {
         .any(|field| matches!(text(desired, field), "Recreate" | "OnDelete"))
 }
 
+/// Returns whether an object is a Service without an address.
+#[must_use]
+pub fn is_headless(object: &Value) -> bool {
+    crate::field::text(object, "/kind") == "Service"
+        && crate::field::text(object, "/spec/clusterIP") == "None"
+}
+
+/// Returns whether an entry asks for an address for a Service that `manager` has made headless. A server accepts that, and ignores it.
+#[must_use]
+pub fn drops_headless(desired: &Value, live: &Value, manager: &str) -> bool {
+    let text = |path| crate::field::text(desired, path);
+    is_headless(&super::managed_fields::owned_by(manager, live))
+        && text("/spec/clusterIP").is_empty()
+        && desired.pointer("/spec/clusterIPs/0").is_none()
+        && text("/spec/type") != "ExternalName"
+}
+
 #[cfg(test)]
 mod tests {
     use expect_test::expect;

@@ -1,12 +1,37 @@
 //! Human-readable reasons why an entry of a [desired set](crate::desired) is not ready.
 
 use super::Graph;
+use super::members::Members;
 use super::plan::{EntryState, Plan};
+use super::removal::RemovalState;
 
 /// The maximum number of entry names in a reason. The reason omits the middle of a longer path.
 const MAX_NAMES: usize = 6;
 
 impl Plan {
+    /// Returns which prunes wait for a failed entry or for old Pods, or `None` if none does.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn waiting_prunes(&self, graph: &Graph, members: &Members) -> Option<String> {
+        let deferred = (self.removals.iter()).filter(|(_, state)| *state == RemovalState::Deferred);
+        let mut keys = deferred.map(|(key, _)| key).filter(|_| !graph.prunes_early);
+        let first = keys.next()?;
+        let subject = match keys.count() {
+            0 => format!("the prune of {first} waits"),
+            others => format!("the prunes of {first} and {others} more wait"),
+        };
+        let mut entries = graph.entries().iter().zip(&self.entries);
+        match entries.find(|(_, state)| matches!(state, EntryState::Failed(_))) {
+            Some((entry, _)) => Some(format!(
+                "{subject} for the entry {:?}; if it needs what an old member holds, set spec.sets.pruneEarly",
+                entry.name
+            )),
+            None => (members.first_rollout(graph)).map(|workload| {
+                format!("{subject} until {workload} has no Pod of an older template")
+            }),
+        }
+    }
+
     /// Returns why an entry is not ready, or `None` if it is ready or the index is out of range.
     ///
     /// For a blocked entry, the reason lists the chain of entries up to the one that blocks the rest:

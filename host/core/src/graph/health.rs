@@ -6,6 +6,7 @@
 //! - An unschedulable Pod counts as waiting, because a node may join the cluster. Set a timeout to limit the wait.
 //! - An APIService is ready when it is available.
 //! - A paused Deployment is ready when it is available, because it rolls nothing out until a person resumes it.
+//! - A workload with the strategy `OnDelete` needs ready Pods like any other. They may have an older template.
 
 use serde_json::Value;
 
@@ -216,8 +217,12 @@ fn replica_set(object: &Value) -> Health {
 
 fn deployment(object: &Value) -> Health {
     let is_paused = field::at(object, "/spec/paused") == Some(&Value::Bool(true));
+    let desired = number(object, "/spec/replicas").unwrap_or(1);
     if is_paused && matches!(by_condition(object, "Available"), Health::Ready) {
-        return Health::Ready;
+        // A strategy that allows all replicas to be unavailable makes a Deployment available without any.
+        let ready = status(object, "readyReplicas");
+        return (shortfall(ready, desired, "ready").filter(|_| ready == 0))
+            .unwrap_or(Health::Ready);
     }
     let progressing = condition(object, "Progressing");
     if let Some(progressing) = &progressing
@@ -225,7 +230,6 @@ fn deployment(object: &Value) -> Health {
     {
         return Health::Failed(progressing.message());
     }
-    let desired = number(object, "/spec/replicas").unwrap_or(1);
     let replicas = status(object, "replicas");
     let updated = status(object, "updatedReplicas");
     (shortfall(replicas, desired, "created"))
@@ -244,10 +248,11 @@ fn deployment(object: &Value) -> Health {
         .unwrap_or_else(|| by_condition(object, "Available"))
 }
 
+fn updates_on_delete(object: &Value) -> bool {
+    text(object, "/spec/updateStrategy/type") == "OnDelete"
+}
+
 fn stateful_set(object: &Value) -> Health {
-    if text(object, "/spec/updateStrategy/type") == "OnDelete" {
-        return Health::Ready;
-    }
     let desired = number(object, "/spec/replicas").unwrap_or(1);
     let replicas = status(object, "replicas");
     let partition = number(object, "/spec/updateStrategy/rollingUpdate/partition").unwrap_or(0);
@@ -257,6 +262,9 @@ fn stateful_set(object: &Value) -> Health {
         .or_else(|| surplus(replicas, desired, "surplus"));
     if let Some(waiting) = waiting {
         return waiting;
+    }
+    if updates_on_delete(object) {
+        return Health::Ready;
     }
     if partition > 0 {
         let to_update = (desired - partition).max(0);
@@ -282,7 +290,10 @@ fn daemon_set(object: &Value) -> Health {
         desired,
         "scheduled",
     ))
-    .or_else(|| shortfall(status(object, "updatedNumberScheduled"), desired, "updated"))
+    .or_else(|| {
+        shortfall(status(object, "updatedNumberScheduled"), desired, "updated")
+            .filter(|_| !updates_on_delete(object))
+    })
     .or_else(|| shortfall(status(object, "numberAvailable"), desired, "available"))
     .or_else(|| shortfall(status(object, "numberReady"), desired, "ready"))
     .unwrap_or(Health::Ready)

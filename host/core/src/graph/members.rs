@@ -13,6 +13,7 @@ use super::entry::OnDelete;
 use super::member::{Inventory, Member, MemberKey};
 use super::observation::{Observation, Observations, Rejection, RejectionKind};
 use super::plan::Action;
+use super::standing::Standing;
 use crate::time::Timestamp;
 
 /// The inventory of a set, and the observations of its members.
@@ -27,6 +28,8 @@ pub struct Members {
     arranged_for: Option<Arc<()>>,
     /// The containers whose last action ended in a hold.
     holds: BTreeMap<MemberKey, Hold>,
+    /// The standings that differ from the default.
+    standings: BTreeMap<MemberKey, Standing>,
 }
 
 /// The host's view of one member.
@@ -121,6 +124,35 @@ impl Members {
         }
     }
 
+    /// Returns the standing of a member, unless it is the default.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn standing(&self, key: &MemberKey) -> Option<&Standing> {
+        self.standings.get(key)
+    }
+
+    /// Changes the standing of a member, and returns whether it differs now.
+    #[doc(hidden)]
+    pub fn change_standing(&mut self, key: &MemberKey, change: impl FnOnce(&mut Standing)) -> bool {
+        let before = self.standings.remove(key).unwrap_or_default();
+        let mut after = before.clone();
+        change(&mut after);
+        let has_changed = after != before;
+        if after != Standing::default() {
+            self.standings.insert(key.clone(), after);
+        }
+        has_changed
+    }
+
+    /// Returns the first workload of a graph that may still run Pods of an older template.
+    pub(super) fn first_rollout<'g>(&self, graph: &'g Graph) -> Option<&'g MemberKey> {
+        let mut keys = graph.entries().iter().map(|entry| &entry.key);
+        keys.find(|key| {
+            self.standing(key)
+                .is_some_and(|standing| standing.rollout.is_some())
+        })
+    }
+
     /// Sets every member of the inventory to `OnDelete::Retain`, so that it outlives its owner.
     pub fn retain_all(&mut self) {
         for known in self.known.values_mut() {
@@ -161,7 +193,10 @@ impl Members {
                     member.removed_in = Some(version);
                 }
             }
-            Action::Forget(key) => self.get_mut(&key).member = None,
+            Action::Forget(key) => {
+                self.standings.remove(&key);
+                self.get_mut(&key).member = None;
+            }
             Action::Observe(_)
             | Action::Apply { .. }
             | Action::Mark(..)

@@ -14,6 +14,7 @@ use super::observation::{
     Health, MemberOwner, Observation, Presence, PresentMember, RejectionKind, RetryStatus,
 };
 use super::removal::{Removal, RemovalState};
+use super::standing::Rollout;
 use crate::time::Timestamp;
 
 /// The input of [`plan`].
@@ -114,7 +115,7 @@ pub enum EntryState {
 pub enum SetState {
     /// Actions are in progress, or the set is waiting.
     Progressing,
-    /// All entries are ready, and all other members are gone.
+    /// All entries are ready, and all other members are gone, or wait only for people to delete the old Pods of a workload.
     Ready,
     /// An entry or a deletion failed, and everything that does not depend on it is complete.
     Failed,
@@ -147,7 +148,8 @@ pub struct Plan {
 /// - The host first reads a member, then records it, and then creates it.
 /// - The host writes an entry after the entry's dependencies are ready. An entry that needs no write keeps its state, regardless of its
 ///   dependencies. If orders contradict each other, a creation runs before an update.
-/// - A failed entry blocks its dependents and all pruning, but nothing else.
+/// - A failed entry blocks its dependents and all pruning, but nothing else. A repair waits only for dependencies that need a write.
+/// - Pods of an older template block all pruning. If the workload holds their replacement, the set is not ready.
 /// - After all entries are ready, the host deletes the members without an entry in groups, called waves. Each wave starts when the members
 ///   of the previous wave are gone.
 /// - The host writes or deletes a member only if the member's uid or nonce proves that it belongs to this set. Deletion needs both.
@@ -166,7 +168,11 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
     for (index, (entry, known)) in graph.entries().iter().zip(known).enumerate() {
         let (member, observation) = (known.member.as_ref(), &known.observation);
         update_inventory(graph, (index, entry), member, observation, &mut actions);
+        let failure = (members.standing(&entry.key)).and_then(|standing| standing.failure.as_ref());
         steps.push(match &observation.found {
+            Presence::Absent if failure.is_some() && !observation.is_busy => {
+                Step::Failed(failure.cloned().unwrap_or_default())
+            }
             Presence::Absent if known.is_done => Step::Ready,
             Presence::Present(present) if known.is_done && present.is_terminating => Step::Ready,
             _ => step(entry, member, observation, input, &mut wake),
@@ -189,8 +195,17 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
             if deadlocked.binary_search(&index).is_ok() {
                 return None;
             }
+            let is_repair = members
+                .standing(&entry.key)
+                .is_some_and(|standing| standing.needs_repair);
             let mut dependencies = order.dependencies(index).iter().copied();
-            dependencies.find(|dependency| !matches!(steps.get(*dependency), Some(Step::Ready)))
+            dependencies.find(|dependency| match steps.get(*dependency) {
+                Some(Step::Ready) => false,
+                Some(Step::Waiting(_) | Step::Failed(_)) => {
+                    !(is_repair && is_written(graph, *dependency, members))
+                }
+                _ => true,
+            })
         };
         entries.push(match step {
             Step::Unknown => {
@@ -199,7 +214,14 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
             }
             Step::Busy | Step::Record => EntryState::Writing,
             Step::Waiting(reason) => EntryState::Waiting(reason.clone()),
-            Step::Ready => EntryState::Ready,
+            // Dependents may proceed, because the workload works.
+            Step::Ready => match members
+                .standing(&entry.key)
+                .and_then(|standing| standing.rollout.as_ref())
+            {
+                Some(Rollout::Held(reason)) => EntryState::Waiting(reason.clone()),
+                Some(Rollout::Open) | None => EntryState::Ready,
+            },
             Step::Failed(reason) => EntryState::Failed(reason.clone()),
             Step::Write { uid, .. } => match blocker() {
                 Some(by) => EntryState::Blocked { by },
@@ -231,7 +253,8 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
         _ => members.inventory().count(),
     };
     let is_allowed = input.pruning.allows(removal.len(), count);
-    let is_due = is_ready || graph.prunes_early;
+    let awaits_rollout = count > 0 && !graph.prunes_early && members.first_rollout(graph).is_some();
+    let is_due = is_ready && !awaits_rollout || graph.prunes_early;
     let removals = if is_due && is_allowed {
         removal.run(members, &mut actions, &mut budget, &mut wake)
     } else {
@@ -243,7 +266,8 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
             members: count,
         }
     } else {
-        set_state(&entries, &removals, &actions, input.pruning)
+        let may_defer = awaits_rollout || input.pruning == Pruning::Suspended;
+        set_state(&entries, &removals, &actions, may_defer)
     };
     Plan {
         actions,
@@ -254,13 +278,25 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
     }
 }
 
+/// Returns whether the member of an entry exists as the entry describes it.
+fn is_written(graph: &Graph, index: usize, members: &Members) -> bool {
+    let known = graph
+        .entries()
+        .get(index)
+        .and_then(|entry| members.get(&entry.key));
+    known.is_some_and(|known| {
+        matches!(&known.observation.found, Presence::Present(present) if !present.differs && !present.is_terminating)
+    })
+}
+
+/// `may_defer` is true if the set can be ready before it has pruned.
 fn set_state(
     entries: &[EntryState],
     removals: &[(MemberKey, RemovalState)],
     actions: &[Action],
-    pruning: Pruning,
+    may_defer: bool,
 ) -> SetState {
-    let is_pruned = removals.is_empty() || pruning == Pruning::Suspended;
+    let is_pruned = removals.is_empty() || may_defer;
     let is_failed = entries
         .iter()
         .any(|state| matches!(state, EntryState::Failed(_)))

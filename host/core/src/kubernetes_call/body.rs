@@ -46,10 +46,8 @@ pub(super) fn complete(request: &KubernetesRequest) -> Result<Arc<str>, String> 
     if is_complete {
         return Ok(body.shared());
     }
-    let mut object = match body.to_value() {
-        Value::Object(object) => object,
-        _ => Map::new(),
-    };
+    let mut object: Map<String, Value> =
+        (body.read()).map_err(|error| format!("the body is not an object: {error}"))?;
     if request.subresource.is_none() {
         object.insert("apiVersion".into(), api_version.into());
         if !request.kind.is_empty() {

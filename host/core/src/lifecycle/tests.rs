@@ -43,6 +43,7 @@ fn full() -> ObjectRecord<Units> {
             is_doubted: true,
         },
         mark: NonZeroU64::new(1),
+        has_stale_managers: true,
         set: SetFacts {
             is_orphaning: true,
             lacks_inventory: true,

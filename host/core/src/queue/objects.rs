@@ -145,6 +145,12 @@ impl<R> Queue<R> {
             self.change_guard(&key, |guard| guard.on_change(now));
         }
         let was_deleting = self.live_mut(&key).is_some_and(|live| live.is_deleting);
+        // The event of a status that a waiting run has written shows nothing that the run has not seen.
+        let is_covered = self
+            .known(&key)
+            .is_some_and(|(_, content)| content == observed.content)
+            && (self.objects.get(&key))
+                .is_some_and(|state| matches!(state.work, Work::Running(_) | Work::Paused(_)));
         let event = self.update(observed);
         self.drop_needless_cleanup(&key);
         if let Some((since, uid)) = deleting
@@ -177,7 +183,7 @@ impl<R> Queue<R> {
                 }
             } else if !starts {
                 live.completed.get_or_insert(live.content);
-            } else if live.completed != Some(live.content) {
+            } else if live.completed != Some(live.content) && !is_covered {
                 let is_first = live.completed.is_none() && live.pending == Some(WatchEvent::Added);
                 live.pending = Some(if is_first { WatchEvent::Added } else { event });
             }

@@ -19,17 +19,14 @@ impl<R> Queue<R> {
         if self.is_draining {
             return;
         }
-        let is_suspended = self.configurator.suspend;
-        let deletes_though_suspended =
-            self.configurator.deletion.detection == DeletionDetection::Finalizer;
         // The end of a listing can reveal a deleted namesake, whose set must end first.
         let awaits_listing = !self.listing.is_empty() && self.configurator.has_namespace_sets();
         while let Some(suspects) = self.free_slot(now) {
             let is_held = self.is_held() || !self.may_start(now);
             let permitted = PermittedWork {
                 suspects,
-                deletions: !is_held && (!is_suspended || deletes_though_suspended),
-                phases: !is_held && !is_suspended && !awaits_listing,
+                deletions: !is_held && !self.is_suspended(Chain::Deletion),
+                phases: !is_held && !self.is_suspended(Chain::Phases) && !awaits_listing,
             };
             match self.waiting.next(permitted) {
                 Some(NextWork::Ready(ticket)) => self.resume_run(ticket, now),
@@ -37,6 +34,13 @@ impl<R> Queue<R> {
                 None => break,
             }
         }
+    }
+
+    /// Returns whether no run of this chain may start. A deletion that a finalizer blocks always may.
+    pub(super) fn is_suspended(&self, chain: Chain) -> bool {
+        self.configurator.suspend
+            && (chain == Chain::Phases
+                || self.configurator.deletion.detection != DeletionDetection::Finalizer)
     }
 
     /// Returns whether suspects (objects that may delay others) may take a slot, or `None` if no slot is free.

@@ -50,6 +50,15 @@ pub struct RunOrigin {
     pub(crate) conflicted_at: Option<Timestamp>,
 }
 
+impl RunOrigin {
+    /// Returns the latest tick that the object has lived through, whatever has started this run.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn last_tick(&self) -> Option<Timestamp> {
+        self.period
+    }
+}
+
 impl Run {
     /// Returns the origin for each of the [members](Self::members), in their order.
     #[doc(hidden)]

@@ -83,7 +83,9 @@ impl Reader {
         Ok(core::HandlerOutput {
             requests: self.requests(output.requests)?,
             pass_through_args: self.list(output.pass_through_args, |reader, (name, value)| {
-                let value = reader.json(value, || format!("pass-through-args {name:?}"))?;
+                reader.count(value.len() as u64)?;
+                let value = Document::parse_opaque(value)
+                    .map_err(|error| invalid(format!("pass-through-args {name:?} is {error}")))?;
                 Ok((reader.text(name)?, value))
             })?,
             outcome: self.outcome(output.outcome)?,

@@ -4,8 +4,10 @@ use configurator_background::owners::Owner;
 use configurator_cluster::faults::{classify, is_mismatch};
 use configurator_cluster::identification::identify;
 use configurator_cluster::impersonation::impersonate;
+use configurator_cluster::mended_apply::mend;
 use configurator_cluster::race::Race;
 use configurator_core::document::Document;
+use configurator_core::document::yaml_safe::for_yaml;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field;
 use configurator_core::kubernetes_call::KubernetesCall;
@@ -52,11 +54,17 @@ pub(super) struct Sender<'a> {
 struct Refusal {
     fault: Fault,
     race: Option<Race>,
+    /// The fields of a custom object that the server has refused because they were null.
+    nulls: Vec<String>,
 }
 
 impl From<Fault> for Refusal {
     fn from(fault: Fault) -> Self {
-        Self { fault, race: None }
+        Self {
+            fault,
+            race: None,
+            nulls: Vec::new(),
+        }
     }
 }
 
@@ -232,8 +240,38 @@ impl Sender<'_> {
     }
 
     async fn change(&self) -> Result<SinkResponse, Fault> {
-        let body = self.send().await.map_err(|refusal| refusal.fault)?;
-        self.write_response(body).await
+        match self.send().await {
+            Ok(body) => self.write_response(body).await,
+            Err(refusal)
+                if !refusal.nulls.is_empty() && self.request().verb == KubernetesVerb::Apply =>
+            {
+                Box::pin(self.mend_apply(refusal)).await
+            }
+            Err(refusal) => Err(refusal.fault),
+        }
+    }
+
+    /// Repeats an apply that the server has refused because of a null.
+    async fn mend_apply(&self, refusal: Refusal) -> Result<SinkResponse, Fault> {
+        let Ok(body) = serde_json::from_str(self.call.body().unwrap_or_default()) else {
+            return Err(refusal.fault);
+        };
+        let send = |body: Value| async move {
+            let response = self.send_body(body.to_string()).await?;
+            Ok(self.write_response(response).await?)
+        };
+        let version_of = |response: &SinkResponse| {
+            let object = response.query_objects.first()?.to_value();
+            field::at(&object, "/metadata/resourceVersion").cloned()
+        };
+        let mended = mend(
+            (body, refusal),
+            send,
+            |refusal| refusal.nulls.clone(),
+            version_of,
+        )
+        .await;
+        mended.map_err(|refusal| refusal.fault)
     }
 
     /// Applies an object. An apply with a resource version also requires the object's uid, so that it cannot create a new object.
@@ -301,7 +339,14 @@ impl Sender<'_> {
 
     /// Sends the call itself.
     async fn send(&self) -> Result<Chunks, Refusal> {
-        let body = self.call.body().unwrap_or_default().to_owned();
+        self.send_body(self.call.body().unwrap_or_default().to_owned())
+            .await
+    }
+
+    async fn send_body(&self, mut body: String) -> Result<Chunks, Refusal> {
+        if self.request().verb == KubernetesVerb::Apply {
+            body = for_yaml(&body).unwrap_or(body);
+        }
         let outgoing = Request::builder()
             .method(self.call.method().name())
             .uri(self.call.url())
@@ -396,7 +441,8 @@ impl Sender<'_> {
                 ),
             };
         }
-        Err(Refusal { fault, race })
+        let nulls = status_body.refused_nulls();
+        Err(Refusal { fault, race, nulls })
     }
 }
 

@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::*;
 use crate::declaration::{self, FlowSet};
@@ -24,7 +24,7 @@ const TABLE: &str = r#"
 {watch: {namespaces: [ab], excludeNamespaces: ["a*"]}} => watch.namespaces
 {statusConditions: true} => statusConditions
 {sets: {undo: {}}} =>
-{sets: {undo: {}}, watch: {fields: [.data]}} => sets.undo
+{sets: {undo: {}}, watch: {fields: [.data]}} =>
 {deletion: {timeout: 1m}} => deletion.timeout
 {deletion: {timeout: 1m, by: Finalizer}, watch: {events: [Deleted]}} =>
 {deletion: {timeout: 1m, by: Finalizer}, watch: {events: [Deleted]}, sets: {}} => deletion.timeout watch.events

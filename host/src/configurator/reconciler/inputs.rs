@@ -114,7 +114,7 @@ impl Reconciler {
         }
         self.inputs.last_retry_request = requested;
         if let Some(worker) = &self.worker {
-            worker.retry();
+            worker.retry_on_request(self.host.clock.now());
         }
     }
 

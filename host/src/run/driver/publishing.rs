@@ -205,6 +205,17 @@ impl Driver {
     /// Writes the conditions for an attempt that has failed already, so another fault changes nothing.
     async fn publish_conditions(&self, member: &RunMember, progress: &Redacted<Progress>) {
         if let Err(fault) = self.report(member, None, Some(progress)).await {
+            if fault.status == Some(422) {
+                let subject = Subject::watched(self.run.configurator(), &member.key, &member.uid);
+                let message = format!(
+                    "the conditions are not current, because the server refuses them; make the other fields of the status optional: {fault}"
+                );
+                self.emit(self.redactor.pass(HostEvent::warning(
+                    subject,
+                    "StatusRefused",
+                    message,
+                )));
+            }
             tracing::debug!(object = %member.key, fault = %self.redactor.display(fault), "the conditions could not be written");
         }
     }

@@ -268,6 +268,15 @@ impl InventoryStore {
         Ok(found.is_some())
     }
 
+    /// Returns the status of an owner's set, if it has one.
+    pub(super) async fn status(&self, owner: &SetOwner) -> Result<Option<ObjectSetStatus>, Fault> {
+        let object_set = self.name_of(owner);
+        let found = (self.api(&object_set.namespace).get_opt(&object_set.name)).await;
+        let found = found
+            .map_err(|error| fault_of(&format!("the ObjectSet {object_set}"), false, &error))?;
+        Ok(found.and_then(|found| found.status))
+    }
+
     /// Writes the changed pages of an inventory. On success, updates `stored` to match.
     ///
     /// If the inventory has only one page and that page has changed, the same request writes `status`. Otherwise the status stays as it is.

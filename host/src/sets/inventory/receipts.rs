@@ -26,6 +26,8 @@ pub(crate) struct Receipt {
     pub(crate) admitted: BTreeSet<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) completed: Option<CompletedJob>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) failed: Option<crate::sets::failed_jobs::FailedJob>,
     /// The count that the member had when the host deleted it to replace it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) replicas: Option<u64>,

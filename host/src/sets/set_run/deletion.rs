@@ -23,8 +23,10 @@ use crate::sets::policy::policy_of;
 use crate::sets::pre_terminate::{POLL_INTERVAL, PreTerminate, PreTerminator, Preparation};
 use crate::sets::registry::{Inbox, TakenSet};
 use crate::sets::states::State;
+use crate::sets::status;
 use crate::sets::turn::Attempt;
 use crate::telemetry::events::HostEvent;
+use crate::telemetry::metrics::MemberCounts;
 
 /// The interval at which the host retries the cleanup after a Namespace that is gone.
 const CLEANUP_INTERVAL: Duration = Duration::from_secs(20);
@@ -49,6 +51,7 @@ impl SetRun<'_> {
         // A preview may assume the deletion of an owner that still exists.
         if is_alive && teardown.is_none() && self.context.journal.is_none() {
             // The owner still exists, but the Configurator no longer selects it.
+            Box::pin(self.report_untended(member)).await?;
             sets.forget(&member.uid);
             return Ok(SetOutcome::Ready(Vec::new()));
         }
@@ -124,7 +127,7 @@ impl SetRun<'_> {
             .await?;
             return Ok(SetOutcome::Ready(Vec::new()));
         }
-        // Wait instead of failing. The queue gives up a failed cleanup when a new Namespace takes the name.
+        // Wait instead of failing, so that an annotation on the ObjectSet takes effect soon.
         let retry_at = self.context.clock.now().after(CLEANUP_INTERVAL);
         Ok(
             match self
@@ -144,6 +147,45 @@ impl SetRun<'_> {
                 outcome => outcome,
             },
         )
+    }
+
+    /// Makes the status of a set say that it is no longer current.
+    async fn report_untended(&self, member: &RunMember) -> Result<(), Fault> {
+        let SetContext {
+            run, sets, clock, ..
+        } = self.context;
+        let mut set = match sets.take(&member.key, &member.uid).live {
+            Some(live) => live,
+            None => self.storage.load(&inventory_owner(run, member)).await?,
+        };
+        let before = set.stored.status().cloned().unwrap_or_default();
+        // Only the state remembers the suspension of a Namespace that is gone.
+        let stays = matches!(State::of(&before), Some(State::Untended | State::Suspended));
+        if !set.stored.exists() || stays {
+            return Ok(());
+        }
+        let reason = "the owner no longer matches spec.watch, so nobody updates or repairs the members; they stay until the owner is deleted";
+        let mut status = status::status(
+            State::Untended,
+            0,
+            &set.members,
+            Vec::new(),
+            Some(reason.to_owned()),
+        );
+        status::complete(
+            &mut status,
+            &set.stored.owner,
+            before.owner_generation,
+            None,
+            Some(&before),
+            clock.now(),
+        );
+        status.revision = before.revision;
+        self.storage
+            .publish(&mut set, status, MemberCounts::default())
+            .await?;
+        self.events.warn("SetUntended", reason.to_owned());
+        Ok(())
     }
 
     /// Removes what the host still keeps for a deleted owner that has no inventory.

@@ -14,7 +14,7 @@ use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::field;
 use configurator_core::graph::plan::Pruning;
 use configurator_core::run::{RunMember, SetOutcome, SetRequest};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::SetRun;
 use crate::sets::abandonment::{self, Abandonment};
@@ -29,7 +29,7 @@ use crate::sets::outcome::AttemptEnd;
 use crate::sets::owner::inventory_owner;
 use crate::sets::permissions;
 use crate::sets::planning::{Goal, HoldReason};
-use crate::sets::policy::{policy_of, policy_text, with_last_value};
+use crate::sets::policy::{is_absent, policy_of, policy_text, with_last_value};
 use crate::sets::pre_terminate::{self, PreTerminator};
 use crate::sets::registry::TakenSet;
 use crate::sets::turn::Attempt;
@@ -112,7 +112,14 @@ impl SetRun<'_> {
         let digests =
             (checked.as_ref()).map_or_else(|| Digests::of(key, request), CompiledSet::digests);
         let mut termination = policy_text(request.set.termination_policy.as_ref());
-        if run.configurator().has_namespace_sets() {
+        if !run.configurator().watch.fields.keeps_all() && is_absent(&termination, &object) {
+            // `watch.fields` may hide the policy. A deletion reads the whole owner too, unless it is gone by then.
+            let whole = json!(Box::pin(self.owners.get(member)).await?);
+            if whole.is_null() && self.context.journal.is_none() {
+                return Ok(SetOutcome::Waiting { wake_at: None });
+            }
+            termination = with_last_value(termination, &whole);
+        } else if run.configurator().has_namespace_sets() {
             termination = with_last_value(termination, &object);
         }
         let policy = policy_of(&termination, &object);
@@ -149,7 +156,12 @@ impl SetRun<'_> {
             .await?;
         let restored = history
             .as_ref()
-            .and_then(|history| history.restored(request));
+            .and_then(|history| history.restored(request))
+            .map(|mut restored| {
+                // An earlier release may have stored the revision.
+                (restored.set).cut_ties(&member.object, &member.uid, restored.is_partial);
+                restored
+            });
         let (request, digests, checked) = match &restored {
             Some(restored) => (restored, Digests::of(key, restored), None),
             None => (request, digests, checked),
@@ -201,6 +213,7 @@ impl SetRun<'_> {
         };
         let goal = Goal::Desired(policy, pruning, &checked, &change);
         set.retry_unserved_kinds();
+        set.retry_jobs(sets.retried_at());
         set.completed = None;
         let mut redactor = self.context.redactor.clone();
         if let (Some(stored), Some(_)) = (&history, &restored) {

@@ -95,7 +95,7 @@ define! {
         "Commands, by outcome: `done`, `refused`.";
 
     Sets: Gauge "sets" ["state"]
-        "Desired sets, by state: `Ready`, `Progressing`, `Failed`, `Unconfirmed`, `Suspended`, `Drifted`, `Deleting`, `Kept`.";
+        "Desired sets, by state: `Ready`, `Progressing`, `Failed`, `Unconfirmed`, `Suspended`, `Drifted`, `Untended`, `Deleting`, `Kept`.";
     Members: Gauge "set_members" ["state"]
         "Members of desired sets, by state: `ready`, `waiting` until they are ready, `blocked` by others, `failed`, `deleting`.";
     IdleSets: Gauge "idle_sets" []

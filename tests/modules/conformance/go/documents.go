@@ -76,3 +76,17 @@ func nestedJSON(input *configurator.Input) (*configurator.Output, error) {
 		Pass("object", object{"a": raw}).
 		Pass("list", list{1, []configurator.JSON{raw, raw}, "é"}), nil
 }
+
+// Cuts the last character of the title in two, and passes the parsed object on in every way.
+func awkward(input *configurator.Input) (*configurator.Output, error) {
+	var read object
+	if err := input.Object(&read); err != nil {
+		return nil, err
+	}
+	title := input.ObjectJSON().At("title").Text()
+	title = title[:len(title)-3]
+	read["title"] = title
+	output := configurator.NewOutput(configurator.Request{Name: "copy", Operation: kubernetes.ConfigMap.Apply("shop", "texts", read)})
+	output.Desired = &configurator.DesiredSet{Entries: []configurator.DesiredEntry{{Name: "member", Content: kubernetes.Content(read)}}}
+	return output.Status(read).Event(configurator.EventNormal, "Cut", title), nil
+}

@@ -15,6 +15,7 @@ func init() {
 	configurator.Register(
 		configurator.Handler{Name: "ecosystem-libraries", Run: libraries},
 		configurator.Handler{Name: "ecosystem-crash", Run: crash},
+		configurator.Handler{Name: "ecosystem-awkward", Run: awkward},
 	)
 }
 

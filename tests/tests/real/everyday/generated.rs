@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use configurator_core::backoff::mix;
+use configurator_host::objects::items;
 use configurator_tests::controlplane::ControlPlaneOptions;
 use configurator_tests::program::Program;
 use configurator_tests::world::apply;
@@ -17,6 +18,7 @@ use crate::sets::previewing::merged;
 use crate::sets::scene::{CONFIG_MAP, entry};
 
 const NAMESPACE: (&str, &str) = ("v1", "Namespace");
+const OBJECT_SET: (&str, &str) = ("configurator.dev/v1alpha1", "ObjectSet");
 const CONFIGURATOR: (&str, &str) = ("configurator.dev/v1alpha1", "Configurator");
 
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -36,16 +38,30 @@ enum Operation {
     RetireVersion,
     Restart,
     DeleteNamespace,
+    /// The Configurator gains or loses `watch.fields`.
+    ToggleFields,
+    /// An owner is suspended for a hotfix, and resumed.
+    Suspend,
+    /// An owner gains or loses a workload whose Pods never start.
+    ToggleStarvation,
 }
+
+/// The text that each release writes, followed by its number.
+const AWKWARD: &str = "\"\\ud83d\" \u{0}\u{2028}\u{fffd}🚀 e\u{301}\r\n<&> ";
 
 #[derive(Clone, Default)]
 struct Owner {
     name: String,
     revision: u32,
     is_deselected: bool,
+    is_suspended: bool,
     deleted_by: Option<Operation>,
     /// True if its Deployment may have lost the marks, without which the host does not delete it.
     is_unmarked: bool,
+    /// The owner's uid, which its kept member refers to from the second run on.
+    uid: Value,
+    /// The strategy of a workload without Pods.
+    starving: Option<Value>,
 }
 
 /// A tenant, and what its objects should come to.
@@ -77,6 +93,10 @@ impl Tenant {
         for name in ["foreign", "a-kept", "b-kept", "c-kept"] {
             tenant.keep(name.to_owned()).await?;
         }
+        for owner in &mut tenant.owners {
+            owner.uid = tenant.stage.get(CONFIG_MAP, &owner.name).await?["metadata"]["uid"].take();
+        }
+        tenant.settle().await?;
         Ok(tenant)
     }
 
@@ -96,17 +116,21 @@ impl Tenant {
             name,
             revision,
             is_deselected,
+            uid,
+            starving,
             ..
         }: &Owner,
     ) -> Value {
-        let entries = [
+        let reference = json!({"apiVersion": "v1", "kind": "ConfigMap", "name": name, "uid": uid});
+        let references = uid.is_string().then_some([reference]);
+        let mut entries = vec![
             merged(
-                entry(&format!("{name}-settings"), &revision.to_string()),
+                entry(&format!("{name}-settings"), &format!("{AWKWARD}{revision}")),
                 json!({"force": true}),
             ),
             merged(
                 entry(&format!("{name}-kept"), "1"),
-                json!({"onDelete": "retain"}),
+                json!({"onDelete": "retain", "object": {"metadata": {"ownerReferences": references}}}),
             ),
             entry(&format!("{name}-{revision}"), "1"),
             deployment(&format!("{name}-app"), &format!("app:{revision}")),
@@ -116,6 +140,14 @@ impl Tenant {
                 json!({}),
             ),
         ];
+        entries.extend(starving.iter().map(|strategy| {
+            let spec = merged(json!({"replicas": 1}), strategy.clone());
+            let starving = deployment(&format!("{name}-starving"), "app:1");
+            merged(
+                starving,
+                json!({"readyWhen": null, "object": {"spec": spec}}),
+            )
+        }));
         let labels = json!({"owner": if *is_deselected { "no" } else { "yes" }});
         member(CONFIG_MAP, name, json!({"metadata": {"labels": labels}, "data": {"set": json!({"entries": entries}).to_string()}}))["object"].take()
     }
@@ -168,7 +200,42 @@ impl Tenant {
                 )
                 .await?;
             }
+            Operation::ToggleFields => {
+                let spec = self.stage.get(CONFIGURATOR, "keeper").await?["spec"].take();
+                let has_fields = spec["watch"]["fields"].get(0).is_some();
+                let fields = (!has_fields).then_some([".data"]);
+                let patch = Patch::Merge(json!({"spec": {"watch": {"fields": fields}}}));
+                let configurators = self.stage.api(CONFIGURATOR).await?;
+                configurators
+                    .patch("keeper", &PatchParams::default(), &patch)
+                    .await?;
+            }
             _ if self.owners[index].deleted_by.is_some() => {}
+            Operation::ToggleStarvation => {
+                let owner = &mut self.owners[index];
+                let strategies = [
+                    json!({"paused": true}),
+                    json!({"strategy": {"type": "Recreate"}}),
+                    json!({"strategy": {"rollingUpdate": {"maxUnavailable": "100%"}}}),
+                ];
+                let strategy = strategies[(index + owner.revision as usize) % 3].clone();
+                owner.starving = owner.starving.is_none().then_some(strategy);
+                self.stage.apply(self.manifest(&self.owners[index])).await?;
+            }
+            Operation::Suspend if self.owners[index].is_deselected => {}
+            Operation::Suspend => {
+                self.settle().await?;
+                let annotate = async |value: Option<&str>| {
+                    let patch = json!({"metadata": {"annotations": {"configurator.dev/suspend-set": value}}});
+                    maps.patch(&name, &PatchParams::default(), &Patch::Merge(patch))
+                        .await
+                };
+                annotate(Some("true")).await?;
+                self.owners[index].is_suspended = true;
+                self.converge().await?;
+                annotate(None).await?;
+                self.owners[index].is_suspended = false;
+            }
             Operation::Release | Operation::Relabel => {
                 self.owners[index].revision += u32::from(operation == Operation::Release);
                 self.owners[index].is_deselected ^= operation == Operation::Relabel;
@@ -287,10 +354,15 @@ impl Tenant {
             );
             return Ok(());
         }
+        // An earlier failure stays listed until a run succeeds, which a workload without Pods prevents.
+        let is_starving = |name: &Value| {
+            (self.owners.iter()).any(|owner| *name == owner.name && owner.starving.is_some())
+        };
+        let mut problems = ["/failures", "/retrying"]
+            .iter()
+            .flat_map(|list| items(&status, list));
         ensure!(
-            ready["status"] == "True"
-                && status["failures"].is_null()
-                && status["retrying"].is_null(),
+            ready["status"] == "True" && problems.all(|problem| is_starving(&problem["name"])),
             "the Configurator reports a problem"
         );
         for Owner {
@@ -299,6 +371,9 @@ impl Tenant {
             is_deselected,
             deleted_by,
             is_unmarked,
+            is_suspended,
+            starving,
+            ..
         } in &self.owners
         {
             let owner = stage.get(CONFIG_MAP, name).await?;
@@ -328,13 +403,31 @@ impl Tenant {
                     !bucket.is_null() && !app.is_null(),
                     "members of {name} are missing"
                 );
-                if *is_deselected || deleted_by.is_some() {
+                if deleted_by.is_some() {
+                    continue;
+                }
+                let sets = stage
+                    .api(OBJECT_SET)
+                    .await?
+                    .list(&Default::default())
+                    .await?;
+                let mut sets = sets.iter().map(|set| &set.data);
+                let set = sets.find(|set| set["spec"]["owner"]["name"] == *name);
+                let status = &set.context("an ObjectSet is missing")?["status"];
+                let state = match starving {
+                    _ if *is_deselected => "Untended",
+                    _ if *is_suspended => "Suspended",
+                    Some(_) => "Progressing",
+                    None => "Ready",
+                };
+                ensure!(status["state"] == state, "the set of {name} has {status}");
+                if state != "Ready" {
                     continue;
                 }
                 let image = &app["spec"]["template"]["spec"]["containers"][0]["image"];
                 ensure!(
                     *image == format!("app:{revision}")
-                        && settings["data"]["text"] == json!(revision.to_string()),
+                        && settings["data"]["text"] == format!("{AWKWARD}{revision}"),
                     "members of {name} differ: {image}, {settings}"
                 );
             }
@@ -378,6 +471,11 @@ async fn play(cluster: Option<&Cluster>, seed: u64, quiet: u64) -> Result<()> {
         RetireVersion,
         Restart,
         Restart,
+        ToggleFields,
+        ToggleFields,
+        Suspend,
+        ToggleStarvation,
+        ToggleStarvation,
     ];
     let mut state = seed;
     let mut draw = |bound: usize| {
@@ -398,6 +496,10 @@ async fn play(cluster: Option<&Cluster>, seed: u64, quiet: u64) -> Result<()> {
     }
     if tenant.stage.get(ROLE, ROLE_NAME).await?.is_null() {
         tenant.converge().await?;
+    }
+    tenant.settle().await?;
+    for owner in &mut tenant.owners {
+        owner.starving = None;
     }
     tenant.settle().await?;
     pass(20).await;

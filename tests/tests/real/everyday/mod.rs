@@ -2,6 +2,7 @@
 
 mod admission;
 mod containers;
+mod fidelity;
 mod finalizers;
 mod generated;
 mod hotfixes;
@@ -10,6 +11,7 @@ mod leaving;
 mod namespaces;
 mod objects;
 mod promises;
+mod readiness;
 mod recovery;
 mod releases;
 mod replacements;

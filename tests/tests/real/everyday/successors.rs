@@ -307,6 +307,29 @@ async fn a_held_site_keeps_its_finalizer_and_gets_no_cleanup() -> Result<()> {
     Ok(())
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_deselected_owner_gets_one_cleanup_and_another_at_its_deletion() -> Result<()> {
+    let mut changes = set();
+    changes["watch"] = json!({"labelSelector": {"matchExpressions": [{"key": "off", "operator": "DoesNotExist"}]}});
+    let mut scene = Scene::start(changes, &[""]).await?;
+    let deselected = json!({"metadata": {"labels": {"off": "yes"}}});
+    scene.patch_all(SITE, deselected).await?;
+    pass(60).await;
+    let before = scene.server.log();
+    ensure!(scene.server.accounts().is_empty());
+    scene.stop().await?;
+    scene.start_hosts(&[""]).await?;
+    pass(60).await;
+    ensure!(scene.server.log() == before, "a cleanup has run again");
+    scene.check_finalizers().await?;
+
+    scene.delete_all(SITE).await?;
+    pass(60).await;
+    ensure!(scene.server.log().len() == before.len() + 8);
+    ensure!(scene.list(SITE).await?.is_empty() && scene.list(OBJECT_SET).await?.is_empty());
+    Ok(())
+}
+
 struct Scene {
     stage: Stage,
     tap: Tap,

@@ -36,7 +36,7 @@ expect:
           - {type: Stalled, status: "False"}
     - apiVersion: apps/v1
       kind: Deployment
-      metadata: {namespace: default, name: web, ownerReferences: [{kind: App, name: web}]}
+      metadata: {namespace: default, name: web}
       spec: {replicas: 1}
   absent:
     - {apiVersion: example.org/v1, kind: App, namespace: default, name: old}

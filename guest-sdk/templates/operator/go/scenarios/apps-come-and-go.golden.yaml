@@ -8,12 +8,6 @@ effects:
             kind: Deployment
             metadata:
               name: old
-              ownerReferences:
-              - apiVersion: example.org/v1
-                controller: true
-                kind: App
-                name: old
-                uid: uid-of(App default/old)
             spec:
               replicas: 2
               selector:
@@ -47,12 +41,6 @@ effects:
             kind: Deployment
             metadata:
               name: web
-              ownerReferences:
-              - apiVersion: example.org/v1
-                controller: true
-                kind: App
-                name: web
-                uid: uid-of(App default/web)
             spec:
               replicas: 1
               selector:

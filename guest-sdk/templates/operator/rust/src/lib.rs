@@ -4,7 +4,7 @@ pub mod app;
 
 use configurator_sdk::conditions::{self, Condition};
 use configurator_sdk::configstore::Basic;
-use configurator_sdk::{Cluster, HandlerError, Json, Output, Request, desired, owners, reconciler};
+use configurator_sdk::{Cluster, HandlerError, Json, Output, Request, desired, reconciler};
 use kube::ResourceExt;
 use serde_json::{Value, json};
 
@@ -19,7 +19,7 @@ pub fn reconcile(app: App, cluster: &Cluster) -> Result<Output, HandlerError> {
         conditions: vec![available.for_object(&app, &cluster.input().context.now)?],
         ..AppStatus::default()
     };
-    Ok(desired([("deployment", deployment(&app)?)])
+    Ok(desired([("deployment", deployment(&app))])
         .request(Request::new("publish", key(&app).put(&app.spec.image)))
         .status(Json::of(&status)?))
 }
@@ -34,18 +34,18 @@ fn key(app: &App) -> Basic {
     Basic::new(format!("apps.{namespace}.{}", app.name_any()))
 }
 
-fn deployment(app: &App) -> Result<Value, HandlerError> {
+fn deployment(app: &App) -> Value {
     let labels = json!({"app": app.name_any()});
-    Ok(json!({
+    json!({
         "apiVersion": "apps/v1",
         "kind": "Deployment",
-        "metadata": {"name": app.name_any(), "ownerReferences": [owners::reference(app)?]},
+        "metadata": {"name": app.name_any()},
         "spec": {
             "replicas": app.spec.replicas,
             "selector": {"matchLabels": labels},
             "template": {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "app", "image": app.spec.image}]}},
         },
-    }))
+    })
 }
 
 configurator_sdk::module! { handlers: [reconciler!(reconcile), reconciler!(cleanup)] }

@@ -101,15 +101,16 @@ fn custom_resource_health_follows_the_ready_condition() {
 fn a_paused_deployment_is_ready_when_it_is_available() {
     let variant = |replicas: i64, available: &str| {
         json!([{"replicas": 2, "paused": true}, {
-            "observedGeneration": 2, "replicas": replicas, "conditions": [{"type": "Available", "status": available}],
+            "observedGeneration": 2, "replicas": replicas, "readyReplicas": replicas, "conditions": [{"type": "Available", "status": available}],
         }])
     };
     check(
         "apps/v1",
         "Deployment",
-        json!([variant(0, "False"), variant(2, "True")]),
+        json!([variant(0, "False"), variant(0, "True"), variant(2, "True")]),
         expect![[r#"
             waiting: 0 of 2 replicas are created
+            waiting: 0 of 2 replicas are ready
             ready
         "#]],
     );
@@ -200,7 +201,7 @@ fn stateful_set_health_follows_the_update_strategy() {
             variant(json!({"replicas": 3}), 3, 3, 0, "new"),
         ]),
         expect![[r#"
-            ready
+            waiting: 0 of 1 replicas are created
             waiting: 1 of 3 replicas are created
             waiting: 2 of 3 replicas are ready
             waiting: 1 surplus replicas are still running

@@ -1,6 +1,6 @@
 // Handlers that read, create and pass on documents.
 
-import { Output, request } from 'configurator-sdk';
+import { desired, Output, request } from 'configurator-sdk';
 import { CONFIG_MAP } from 'configurator-sdk/kubernetes';
 
 export function object(input) {
@@ -57,4 +57,14 @@ export function large(input) {
 export function nestedJson(input) {
   const raw = input.argJson('raw');
   return new Output().pass('object', { a: raw }).pass('list', [1, [raw, raw], 'é']);
+}
+
+/** Cuts the last character of the title in two, and passes the parsed object on in every way. */
+export function awkward(input) {
+  const title = input.object.title.slice(0, -1);
+  const read = { ...input.object, title };
+  return desired({ member: read })
+    .request(request('copy', CONFIG_MAP.apply('shop', 'texts', read)))
+    .status(read)
+    .event('Cut', title);
 }

@@ -3,7 +3,7 @@
 import { handlers } from 'configurator-sdk';
 
 import { batch, either } from './batch.js';
-import { deep, large, nestedJson, numbers, object, unicode } from './documents.js';
+import { awkward, deep, large, nestedJson, numbers, object, unicode } from './documents.js';
 import * as ecosystem from './ecosystem.js';
 import { deletes, patches, reads, types, writes } from './kubernetes.js';
 import { chance, clock, error, lines, outcome, panic, random, statuses } from './outcomes.js';
@@ -63,6 +63,7 @@ export default handlers({
   either: { run: either, accepts: 'either', description: 'Counts objects.' },
   'ecosystem-libraries': ecosystem.libraries,
   'ecosystem-crash': ecosystem.crash,
+  'ecosystem-awkward': awkward,
   'ecosystem-syntax': syntax,
   'straight-members': straight.members,
   'straight-account': straight.account,

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from configurator_sdk import Input, Output, handler, request
+from configurator_sdk import Input, Output, desired_entry, desired_set, handler, request
 from configurator_sdk.kubernetes import CONFIG_MAP
 
 
@@ -62,3 +62,12 @@ def large(input: Input) -> Output:
         for i in range(input.parameters.get("items", 0))
     ]
     return Output().pass_on("items", items)
+
+
+@handler("ecosystem-awkward")
+def awkward(input: Input) -> Output:
+    """Cuts the last character of the title in two, and passes the parsed object on in every way."""
+    title = input.object["title"][:-1] + "\ud83d"
+    read = {**input.object, "title": title}
+    copy = request("copy", CONFIG_MAP.apply("shop", "texts", read))
+    return Output(copy).desired(desired_set(desired_entry("member", read))).status(read).event("Cut", title)

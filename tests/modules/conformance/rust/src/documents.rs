@@ -79,3 +79,19 @@ pub fn large(input: &Input) -> Result<Output, HandlerError> {
         .collect();
     Output::new().pass("items", &items)
 }
+
+/// Passes the parsed object on in every way. A Rust string cannot hold half a character, so the title gets its replacement.
+pub fn awkward(input: &Input) -> Result<Output, HandlerError> {
+    let mut read: Value = input.object()?;
+    let mut title = read["title"].as_str().unwrap_or_default().to_owned();
+    title.pop();
+    title.push(char::REPLACEMENT_CHARACTER);
+    read["title"] = json!(title);
+    Ok(configurator_sdk::desired([("member", read.clone())])
+        .request(Request::new(
+            "copy",
+            CONFIG_MAP.apply(("shop", "texts"), &read),
+        ))
+        .status(&read)
+        .event(configurator_sdk::EventType::Normal, "Cut", title))
+}

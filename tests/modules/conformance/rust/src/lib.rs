@@ -43,6 +43,7 @@ configurator_sdk::module! {
         Handler::new("object", documents::object).description("Passes on the object, parsed and raw."),
         Handler::new("numbers", documents::numbers).description("Reads numbers."),
         Handler::new("unicode", documents::unicode).description("Unicode strings."),
+        Handler::new("ecosystem-awkward", documents::awkward),
         Handler::new("deep", documents::deep).description("A deep document."),
         Handler::new("large", documents::large).description("A large document."),
         Handler::new("results", reading::results).description("Reads results."),

@@ -1,0 +1,134 @@
+//! Cuts the ties that an entry must not have to its owner.
+//!
+//! The garbage collector deletes whatever refers to a deleted owner, whatever the policy of its set says. A member that the set may keep
+//! therefore gets no such reference.
+
+use serde_json::Value;
+
+use super::marks::{self, RESERVED};
+use super::{Content, DesiredSet, Termination, normalize};
+use crate::document::Document;
+use crate::field::text;
+use crate::graph::deletion::TerminationPolicy;
+use crate::graph::entry::OnDelete;
+use crate::graph::object;
+
+/// Returns whether a deletion of the owner may keep a member. `policy` is `None` if it is unknown until then.
+///
+/// `KeepVolumes` counts for all members, because a workload can take its claims along. A container stays if its contents protect it.
+#[must_use]
+pub fn may_keep(
+    policy: Option<TerminationPolicy>,
+    on_delete: OnDelete,
+    is_container: bool,
+) -> bool {
+    is_container
+        || !matches!(
+            (policy, on_delete),
+            (Some(TerminationPolicy::Delete), OnDelete::WithOwner)
+                | (
+                    Some(TerminationPolicy::WipeOut),
+                    OnDelete::WithOwner | OnDelete::OnlyUnderWipeOut
+                )
+        )
+}
+
+/// Returns whether an object has an owner reference to this uid.
+#[must_use]
+pub fn refers_to(object: &Value, uid: &str) -> bool {
+    let references =
+        crate::field::at(object, "/metadata/ownerReferences").and_then(Value::as_array);
+    references.is_some_and(|all| all.iter().any(|reference| text(reference, "/uid") == uid))
+}
+
+/// Removes an object's owner reference to this uid, and returns whether it had one.
+pub fn remove_reference(object: &mut Value, uid: &str) -> bool {
+    if !refers_to(object, uid) {
+        return false;
+    }
+    if let Some(Value::Array(references)) = object.pointer_mut("/metadata/ownerReferences") {
+        references.retain(|reference| text(reference, "/uid") != uid);
+        if references.is_empty() {
+            normalize::remove(object, "/metadata", "ownerReferences");
+        }
+    }
+    true
+}
+
+impl DesiredSet {
+    /// Removes the references to the owner from the members that may be kept. Also removes the marks that an entry has copied from an
+    /// owner which is a member of another set. A partial set may lack the step that sets the policy.
+    #[doc(hidden)]
+    pub fn cut_ties(&mut self, owner: &Document, uid: &str, is_partial: bool) {
+        let policy = match &self.termination_policy {
+            Some(Termination::Policy(policy)) => Some(*policy),
+            Some(Termination::Path(_)) => None,
+            None => (!is_partial).then(TerminationPolicy::default),
+        };
+        let owner = (owner.as_str().contains(marks::NONCE)
+            || owner.as_str().contains(marks::PART_OF))
+        .then(|| owner.to_value());
+        for entry in &mut self.entries {
+            let Content::Kubernetes(document) = &mut entry.content else {
+                continue;
+            };
+            let has = |part: &str| document.as_str().contains(part);
+            let may_have_marks = owner.is_some() && RESERVED.into_iter().any(has);
+            if !may_have_marks && !has("ownerReferences") {
+                continue;
+            }
+            let mut object = document.to_value();
+            let is_container =
+                object::describe(&object).is_ok_and(|found| found.key.is_container());
+            let mut has_changed = may_keep(policy, entry.on_delete, is_container)
+                && remove_reference(&mut object, uid);
+            if let Some(owner) = &owner {
+                has_changed |= remove_copied_marks(&mut object, owner);
+            }
+            // Removing fields keeps a document valid.
+            if let Some(Ok(changed)) = has_changed.then(|| Document::of(&object)) {
+                *document = changed;
+            }
+        }
+    }
+}
+
+fn remove_copied_marks(object: &mut Value, owner: &Value) -> bool {
+    let mut has_changed = false;
+    for map in ["/metadata/labels", "/metadata/annotations"] {
+        for name in RESERVED {
+            let value = |object: &Value| object.pointer(map)?.get(name).cloned();
+            if value(object).is_some_and(|copy| Some(copy) == value(owner)) {
+                has_changed |= normalize::remove(object, map, name);
+            }
+        }
+    }
+    has_changed
+}
+
+#[cfg(test)]
+mod tests {
+    use TerminationPolicy::{Delete, DoNotTerminate, KeepVolumes, WipeOut};
+
+    use super::*;
+
+    #[test]
+    fn only_a_member_that_certainly_goes_with_its_owner_may_refer_to_it() {
+        for (policy, on_delete, is_kept) in [
+            (Some(Delete), OnDelete::WithOwner, false),
+            (Some(WipeOut), OnDelete::OnlyUnderWipeOut, false),
+            (Some(Delete), OnDelete::OnlyUnderWipeOut, true),
+            (Some(WipeOut), OnDelete::Retain, true),
+            (Some(KeepVolumes), OnDelete::WithOwner, true),
+            (Some(DoNotTerminate), OnDelete::WithOwner, true),
+            (None, OnDelete::WithOwner, true),
+        ] {
+            assert_eq!(
+                may_keep(policy, on_delete, false),
+                is_kept,
+                "{policy:?} {on_delete:?}"
+            );
+        }
+        assert!(may_keep(Some(Delete), OnDelete::WithOwner, true));
+    }
+}

@@ -1,0 +1,114 @@
+//! Checks that a text is JSON that [`serde_json::Value`] can hold, without building the value.
+//!
+//! Skipping over JSON accepts more than reading it: half a character, and a number beyond the range of `f64`.
+
+use std::fmt;
+
+use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
+
+/// The key by which `serde_json` recognizes its own raw values. It would replace the object with what the value of that key spells.
+const RAW_VALUE_KEY: &str = "$serde_json::private::RawValue";
+
+pub(super) fn check(text: &str) -> Result<(), serde_json::Error> {
+    serde_json::from_str::<Readable>(text).map(drop)
+}
+
+/// Returns whether [`check`] may refuse JSON that a server or a serializer has written. Neither writes a number out of range.
+pub(super) fn is_suspect(text: &str) -> bool {
+    ["\\ud", "\\uD", "$serde_json"]
+        .iter()
+        .any(|part| text.contains(part))
+}
+
+/// Returns the text with U+FFFD in place of each escape of half a character, or `None` if it has none.
+pub(super) fn without_half_characters(text: &str) -> Option<String> {
+    let unit = |escape: &str| u16::from_str_radix(escape.strip_prefix("\\u")?.get(..4)?, 16).ok();
+    let (mut mended, mut rest, mut has_changed) = (String::with_capacity(text.len()), text, false);
+    while let Some(start) = rest.find('\\') {
+        let (before, escape) = rest.split_at(start);
+        let length = match (unit(escape), escape.get(6..).and_then(unit)) {
+            (Some(0xd800..=0xdbff), Some(0xdc00..=0xdfff)) => Some(12),
+            (Some(0xd800..=0xdfff), _) => None,
+            _ if escape.starts_with("\\\\") => Some(2),
+            _ => Some(1),
+        };
+        let (taken, after) = escape.split_at_checked(length.unwrap_or(6))?;
+        mended.extend([before, length.map_or("\\ufffd", |_| taken)]);
+        has_changed |= length.is_none();
+        rest = after;
+    }
+    has_changed.then(|| mended + rest)
+}
+
+struct Readable;
+
+impl<'de> Deserialize<'de> for Readable {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(Self)
+    }
+}
+
+impl<'de> Visitor<'de> for Readable {
+    type Value = Self;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a JSON value")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self, A::Error> {
+        while map.next_entry::<Key, Self>()?.is_some() {}
+        Ok(self)
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Self, A::Error> {
+        while items.next_element::<Self>()?.is_some() {}
+        Ok(self)
+    }
+
+    fn visit_str<E>(self, _: &str) -> Result<Self, E> {
+        Ok(self)
+    }
+
+    fn visit_bool<E>(self, _: bool) -> Result<Self, E> {
+        Ok(self)
+    }
+
+    fn visit_i64<E>(self, _: i64) -> Result<Self, E> {
+        Ok(self)
+    }
+
+    fn visit_u64<E>(self, _: u64) -> Result<Self, E> {
+        Ok(self)
+    }
+
+    fn visit_f64<E>(self, _: f64) -> Result<Self, E> {
+        Ok(self)
+    }
+
+    fn visit_unit<E>(self) -> Result<Self, E> {
+        Ok(self)
+    }
+}
+
+struct Key;
+
+impl<'de> Deserialize<'de> for Key {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_str(Self)
+    }
+}
+
+impl Visitor<'_> for Key {
+    type Value = Self;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a key")
+    }
+
+    fn visit_str<E: Error>(self, key: &str) -> Result<Self, E> {
+        match key {
+            RAW_VALUE_KEY => Err(E::custom(format_args!("the key {key} is reserved"))),
+            _ => Ok(self),
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! What a plan must know about a member beyond its health: ready, finished and safe to prune are three things.
+
+use serde_json::Value;
+
+use crate::field::{self, text};
+use crate::request::group_of;
+
+/// The facts about one member. Most members have none.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Standing {
+    /// The state of a workload that may still run Pods of an older template.
+    pub rollout: Option<Rollout>,
+    /// The reason why a member that is gone must not be created again.
+    pub failure: Option<String>,
+    /// True if the member had its current entry, and another client has changed or deleted it since.
+    pub needs_repair: bool,
+}
+
+/// An incomplete rollout. The old Pods may need members that have lost their entries, so the set prunes nothing.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Rollout {
+    /// The rollout proceeds by itself, or as people delete the Pods.
+    Open,
+    /// The workload's spec holds the rollout, so the set is not ready. The text says how.
+    Held(String),
+}
+
+impl Rollout {
+    /// Returns the rollout of a workload, or `None` if it is complete or the object is no workload.
+    #[must_use]
+    pub fn of(object: &Value) -> Option<Self> {
+        if group_of(text(object, "/apiVersion")) != "apps" {
+            return None;
+        }
+        let number = |path: &str| field::at(object, path).and_then(Value::as_i64);
+        let (all, updated) = match text(object, "/kind") {
+            "Deployment" => ("/status/replicas", "/status/updatedReplicas"),
+            // A controller that names no revision counts no updated Pods.
+            "StatefulSet" if !text(object, "/status/updateRevision").is_empty() => {
+                ("/status/replicas", "/status/updatedReplicas")
+            }
+            "DaemonSet" => (
+                "/status/currentNumberScheduled",
+                "/status/updatedNumberScheduled",
+            ),
+            _ => return None,
+        };
+        let pods = number(all).filter(|pods| *pods > 0)?;
+        let generations = number("/status/observedGeneration").zip(number("/metadata/generation"));
+        if generations.is_some_and(|(observed, newest)| observed < newest) {
+            return Some(Self::Open);
+        }
+        let old = Some(pods - number(updated).unwrap_or(0)).filter(|old| *old > 0)?;
+        let partition = number("/spec/updateStrategy/rollingUpdate/partition")
+            .filter(|partition| *partition > 0);
+        let hold = match partition {
+            _ if field::at(object, "/spec/paused") == Some(&Value::Bool(true)) => {
+                "it is paused".to_owned()
+            }
+            Some(partition) => format!("its partition is {partition}"),
+            None => return Some(Self::Open),
+        };
+        Some(Self::Held(format!(
+            "{old} of {pods} Pods run an older template, because {hold}"
+        )))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_rollout_is_complete_once_no_pod_is_older() {
+        let held = |why: &str| {
+            Some(Rollout::Held(format!(
+                "2 of 3 Pods run an older template, because {why}"
+            )))
+        };
+        let partition = json!({"updateStrategy": {"rollingUpdate": {"partition": 2}}});
+        for (kind, spec, observed, updated, expected) in [
+            ("Deployment", json!({"paused": true}), 2, 3, None),
+            (
+                "Deployment",
+                json!({"paused": true}),
+                2,
+                1,
+                held("it is paused"),
+            ),
+            ("Deployment", json!({}), 1, 3, Some(Rollout::Open)),
+            ("StatefulSet", partition.clone(), 2, 3, None),
+            ("StatefulSet", partition, 2, 1, held("its partition is 2")),
+            (
+                "StatefulSet",
+                json!({"updateStrategy": {"type": "OnDelete"}}),
+                2,
+                0,
+                Some(Rollout::Open),
+            ),
+            ("DaemonSet", json!({}), 2, 1, Some(Rollout::Open)),
+            ("ReplicaSet", json!({}), 2, 0, None),
+        ] {
+            let status = json!({
+                "observedGeneration": observed, "updateRevision": "b",
+                "replicas": 3, "updatedReplicas": updated, "currentNumberScheduled": 3, "updatedNumberScheduled": updated,
+            });
+            let object = json!({"apiVersion": "apps/v1", "kind": kind, "metadata": {"generation": 2}, "spec": spec, "status": status});
+            assert_eq!(Rollout::of(&object), expected, "{object}");
+        }
+    }
+}
