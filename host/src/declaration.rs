@@ -195,8 +195,7 @@ pub fn check(
         namespace::confine_watch(&mut watch, &key.namespace)?;
         namespace::confine_rules(&mut rules, &key.namespace)?;
     }
-    let is_shared =
-        watch.group.is_empty() && matches!(watch.kind.as_str(), "Pod" | "Node" | "Namespace");
+    let is_shared = spec.watch.is_shared_kind();
     if sets.is_some() && batch.is_some() {
         return Err(invalid_field(
             "spec.sets",

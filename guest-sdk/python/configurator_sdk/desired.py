@@ -10,6 +10,7 @@ from datetime import timedelta
 from typing import Any
 
 from . import kubernetes, wire
+from ._options import constant
 from .errors import milliseconds
 from .wire import OnConflict, OnDelete, OnExisting, OnImmutable, TerminationPolicy
 
@@ -55,14 +56,14 @@ def desired_entry(
         name,
         content if isinstance(content, _CONTENTS) else kubernetes.content(content),
         list(depends_on),
-        ready_when,
+        constant("ready_when", ready_when, "Readiness.HEALTHY"),
         failed_when,
         milliseconds(timeout),
-        on_existing,
-        on_conflict,
-        on_immutable,
+        constant("on_existing", on_existing, "OnExisting.REFUSE"),
+        constant("on_conflict", on_conflict, "OnConflict.FAIL"),
+        constant("on_immutable", on_immutable, "OnImmutable.FAIL"),
         list(ignored_paths),
-        on_delete,
+        constant("on_delete", on_delete, "OnDelete.RETAIN"),
     )
 
 
@@ -93,7 +94,7 @@ def desired_set(
         raise ValueError("set only one of termination_policy and termination_policy_at")
     termination: wire.Termination | None = None
     if termination_policy is not None:
-        termination = wire.Termination_Policy(termination_policy)
+        termination = wire.Termination_Policy(constant("termination_policy", termination_policy, "TerminationPolicy.DELETE"))
     elif termination_policy_at is not None:
         termination = wire.Termination_Path(termination_policy_at)
     orders = wire.Orders(list(provision), list(update), list(terminate))

@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from . import document, wire
+from ._options import constant
 from .wire import KubernetesVerb, ObjectKey, PatchType, PropagationPolicy
 
 __all__ = ["ObjectKey", "PatchType", "PropagationPolicy", "Resource", "content"]
@@ -189,11 +190,11 @@ class Resource:
             fields,
             labels,
             body,
-            patch_type,
+            patch_type and constant("patch_type", patch_type, "PatchType.MERGE"),
             False if must_not_exist else None,
             force or None,
             cached,
-            propagation,
+            propagation and constant("propagation", propagation, "PropagationPolicy.FOREGROUND"),
             None if uid is None and resource_version is None else wire.Precondition(uid, resource_version),
         )
         return wire.Operation_Kubernetes(request)

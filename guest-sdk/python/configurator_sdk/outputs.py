@@ -5,6 +5,7 @@ from datetime import timedelta
 from typing import Any
 
 from . import document, wire
+from ._options import constant
 from .errors import HandlerError, milliseconds
 from .wire import BatchErrorStrategy, EventType, ExecuteStrategy, ObjectKey, ObjectRef
 
@@ -61,7 +62,7 @@ class Output:
 
     def batch_error_strategy(self, strategy: BatchErrorStrategy) -> "Output":
         """Sets how the host handles failed requests that have a `group_by` and no `on_error`. Default: the failures are caught."""
-        self._wire.requests.batch_error_strategy = strategy
+        self._wire.requests.batch_error_strategy = constant("strategy", strategy, "BatchErrorStrategy.CATCH_ERROR")
         return self
 
     def pass_on(self, key: str, value: Any) -> "Output":
@@ -85,7 +86,7 @@ class Output:
         """Adds a Kubernetes Event about the object. The host publishes it once the requests of this phase have succeeded. In a batch, `of`
         names the object.
         """
-        self._wire.events.append(wire.Event(of, type, reason, message))
+        self._wire.events.append(wire.Event(of, constant("type", type, "EventType.WARNING"), reason, message))
         return self
 
     def data(self, data: Any) -> "Output":

@@ -4,6 +4,7 @@ from collections.abc import Iterable
 from datetime import timedelta
 
 from . import wire
+from ._options import constant
 from .errors import milliseconds
 from .wire import ObjectRef, OnError
 
@@ -67,9 +68,9 @@ def request(
         group_by,
         bootstrap_dep,
         of,
-        on_error,
+        constant("on_error", on_error, "OnError.CATCH_ERROR"),
         list(depends_on),
-        ready_when,
+        constant("ready_when", ready_when, "Readiness.HEALTHY"),
         once,
         milliseconds(timeout),
         partition,

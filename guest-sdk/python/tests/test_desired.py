@@ -115,6 +115,15 @@ class TestSets(unittest.TestCase):
         with self.assertRaises(ValueError):
             desired_set(termination_policy=TerminationPolicy.DELETE, termination_policy_at=".spec.policy")
 
+    def test_a_text_is_no_option(self):
+        for option in ("ready_when", "on_existing", "on_conflict", "on_immutable", "on_delete"):
+            with self.assertRaisesRegex(TypeError, f"{option} takes a constant"):
+                desired_entry("a", {}, **{option: "retain"})
+        with self.assertRaisesRegex(TypeError, "TerminationPolicy.DELETE, not the text 'Delete'"):
+            desired_set(termination_policy="Delete")
+        with self.assertRaisesRegex(TypeError, "on_error takes a constant"):
+            request("pod", POD.delete("shop", "web"), on_error="catch")
+
     def test_an_order_that_is_not_given_is_empty(self):
         terminated = desired_set(terminate=[["b"], ["a"]])
         self.assertEqual(terminated.orders, wire.Orders([], [], [["b"], ["a"]]))

@@ -177,9 +177,7 @@ fn warn_about_ledgers(manifests: &[Manifest]) {
             crate::input::warn(format_args!("{file} {name}: {field}: {warning}"));
         }
         let spec = &declared.spec;
-        let allows_finalizer = spec.watch.api_version != "v1"
-            || !["Pod", "Node", "Namespace"].contains(&&*spec.watch.kind);
-        if allows_finalizer
+        if !spec.watch.is_shared_kind()
             && spec.deletion.by == configurator_host::resource::DeletionBySpec::Ledger
             && spec.sets.is_none()
             && !spec.deletion.phases.is_empty()

@@ -3,6 +3,7 @@
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 use std::time::Duration;
 
+use configurator_core::document::yaml_safe::YamlSafe;
 pub use configurator_core::field::text;
 pub use configurator_core::kubernetes_call::path_segment;
 use http::header::{ACCEPT, CONTENT_TYPE, HeaderValue};
@@ -14,8 +15,8 @@ use kube::api::{
 };
 use kube::core::{GroupVersionKind, Request, Status};
 use kube::discovery::{self, ApiCapabilities, Scope};
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 pub use crate::messages::describe_error;
@@ -178,8 +179,8 @@ pub async fn apply_json(
     body: &Value,
 ) -> Result<Value, kube::Error> {
     let request =
-        Request::new(api.resource_url()).patch(&path_segment(name), params, &Patch::Apply(body));
-    send_json(api, for_yaml(request)).await
+        Request::new(api.resource_url()).patch(&path_segment(name), params, &apply_patch(body));
+    send_json(api, request).await
 }
 
 /// Sends a JSON Patch (RFC 6902), and returns the object as JSON.
@@ -207,8 +208,8 @@ pub async fn apply_status(
 ) -> Result<Value, kube::Error> {
     let (requests, name) = (Request::new(api.resource_url()), path_segment(name));
     let send = |body: &Value| {
-        let request = requests.patch_subresource("status", &name, params, &Patch::Apply(body));
-        send_json::<Value>(api, for_yaml(request))
+        let request = requests.patch_subresource("status", &name, params, &apply_patch(body));
+        send_json::<Value>(api, request)
     };
     let refused_nulls = |error: &kube::Error| match error {
         kube::Error::Api(status) => crate::faults::StatusBody::of(status).refused_nulls(),
@@ -229,14 +230,10 @@ pub async fn apply_status(
     }
 }
 
-/// Spells the body of an apply so that the server reads it unchanged.
-fn for_yaml(request: WriteRequest) -> WriteRequest {
-    let respell = |body: Vec<u8>| {
-        let json = std::str::from_utf8(&body).ok();
-        let safe = json.and_then(configurator_core::document::yaml_safe::for_yaml);
-        safe.map_or(body, String::into_bytes)
-    };
-    Ok(request?.map(respell))
+/// Returns the patch that applies `body`. Use it for every apply, because the server reads that body as YAML.
+#[doc(hidden)]
+pub const fn apply_patch<T: Serialize>(body: T) -> Patch<YamlSafe<T>> {
+    Patch::Apply(YamlSafe(body))
 }
 
 async fn send_json<T: DeserializeOwned>(
@@ -268,8 +265,8 @@ pub async fn apply(
     .await?;
     let name = text(object, "/metadata/name");
     let request =
-        Request::new(api.resource_url()).patch(&path_segment(name), params, &Patch::Apply(object));
-    WrittenObject::send(client, for_yaml(request)).await?;
+        Request::new(api.resource_url()).patch(&path_segment(name), params, &apply_patch(object));
+    WrittenObject::send(client, request).await?;
     if text(object, "/kind") == "CustomResourceDefinition" {
         wait_until_served(client, object).await?;
     }

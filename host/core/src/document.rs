@@ -131,11 +131,13 @@ impl Document {
         serde_json::from_str(&self.0)
     }
 
-    /// Parses the document into a value. 64-bit integers stay exact. Other numbers become `f64`.
+    /// Parses the document into a value. 64-bit integers stay exact. Other numbers become `f64`. A number beyond that range, which only
+    /// a pass-through argument or a record of an earlier release can hold, becomes its text.
     #[must_use]
     pub fn to_value(&self) -> serde_json::Value {
-        // Only an opaque document can fail, and none of those reaches a write.
-        serde_json::from_str(&self.0).unwrap_or(serde_json::Value::Null)
+        let quoted = |_| serde_json::from_str(&readable::with_huge_numbers_quoted(&self.0));
+        // What remains is an argument with the reserved key of `serde_json`.
+        (self.read().or_else(quoted)).unwrap_or_else(|_| self.as_str().into())
     }
 }
 
@@ -162,7 +164,8 @@ impl Serialize for Document {
 impl<'de> Deserialize<'de> for Document {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let raw = Box::<RawValue>::deserialize(deserializer)?;
-        Self::parse(Box::<str>::from(raw)).map_err(serde::de::Error::custom)
+        // A stored record must open, whatever numbers it holds.
+        Self::parse_opaque(Box::<str>::from(raw)).map_err(serde::de::Error::custom)
     }
 }
 
@@ -244,6 +247,16 @@ mod tests {
             Err(error) => error.to_string(),
         };
         expected.assert_eq(&got);
+    }
+
+    #[test]
+    fn a_huge_number_in_an_argument_survives_storage_and_hides_nothing() {
+        let text = r#"{"a": [-1E400,2], "1e400 \" 3": 1e999}"#;
+        let stored = serde_json::to_string(&[Document::parse_opaque(text).unwrap()]).unwrap();
+        let [opened]: [Document; 1] = serde_json::from_str(&stored).unwrap();
+        assert_eq!(opened.as_str(), text);
+        let expected = serde_json::json!({"a": ["-1E400", 2], "1e400 \" 3": "1e999"});
+        assert_eq!(opened.to_value(), expected);
     }
 
     #[test]

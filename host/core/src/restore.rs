@@ -184,6 +184,13 @@ impl fmt::Display for Mark {
     }
 }
 
+/// Returns the uid that an annotation names, even if the annotation was copied from another object.
+#[doc(hidden)]
+#[must_use]
+pub fn marked_uid(text: &str) -> Option<&str> {
+    Some(text.split_once(',')?.0)
+}
+
 impl Claim {
     /// Reads the annotation of this object.
     #[must_use]

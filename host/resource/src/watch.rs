@@ -113,6 +113,13 @@ pub enum RelationSpec {
 }
 
 impl WatchSpec {
+    /// Returns whether the kind is Pod, Node or Namespace. The host never places a finalizer on those.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_shared_kind(&self) -> bool {
+        self.api_version == "v1" && matches!(&*self.kind, "Pod" | "Node" | "Namespace")
+    }
+
     /// Returns the group, version and kind, or `None` if `api_version` is not of the form `VERSION` or `GROUP/VERSION`.
     #[must_use]
     pub fn group_version_kind(&self) -> Option<GroupVersionKind> {

@@ -285,7 +285,7 @@ impl Finalizer {
     pub(crate) async fn list_own_holders(&self) -> Result<Vec<(ObjectRef, String)>, Fault> {
         self.list_holders_where(|object| {
             let mark = (object.annotations.as_ref()).and_then(|all| all.get(&self.annotation));
-            let marked_uid = mark.and_then(|mark| Some(mark.split_once(',')?.0));
+            let marked_uid = mark.and_then(|mark| configurator_core::restore::marked_uid(mark));
             object.deletion_timestamp.is_some()
                 || marked_uid.is_none_or(|uid| Some(uid) == object.uid.as_deref())
         })

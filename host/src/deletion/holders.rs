@@ -265,7 +265,7 @@ impl Holder {
             .and_then(|found| found.annotations)
             .unwrap_or_default();
         let mark = annotations.get(&restore::annotation(configurator));
-        Ok(mark.is_some_and(|mark| mark.split(',').next() == Some(&page.spec.owner.uid)))
+        Ok(mark.is_some_and(|mark| restore::marked_uid(mark) == Some(&page.spec.owner.uid)))
     }
 
     /// Works like [`members`](Self::members), but omits the objects that are gone or belong to someone else by now. Keeps those that it

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::{PreviewError, Subject};
 use crate::configurator::reconciler::preview::PreviewConfigurator;
 use crate::effects::dry_run::dry_run_client;
-use crate::objects::{self, text};
+use crate::objects::{self, apply_patch, text};
 use crate::resource::key_of;
 
 const PAGE_SIZE: u32 = 100;
@@ -149,18 +149,23 @@ impl OwnerFinder<'_> {
         }
         let key = self.resolve(&key_in(manifest));
         let stored = self.get(&key, "").await?;
-        let (mut params, patch) = patch_for(stored.as_ref(), manifest);
+        let (mut params, merge) = patch_for(stored.as_ref(), manifest);
+        let body = merge.as_ref().unwrap_or(manifest);
         params.field_validation = Some(ValidationDirective::Strict);
         let api = objects::api_for(dry_run_client(self.client), resource, &key.namespace);
         // For built-in kinds, kubectl merges lists, but a merge patch replaces them.
-        let is_strategic = matches!(patch, Patch::Merge(_))
+        let is_strategic = merge.is_some()
             && (!resource.group.contains('.') || resource.group.ends_with(".k8s.io"));
         let is_exact = !is_strategic && self.loaded.configurator.watch.field_selector.is_empty();
-        let (object, origin) = match (api.patch(&key.name, &params, &patch).await, &patch) {
-            (Ok(object), _) if is_exact => (object, Origin::Changed),
-            (Ok(object), _) => (object, Origin::Unchecked),
+        let patched = match merge {
+            Some(_) => api.patch(&key.name, &params, &Patch::Merge(body)).await,
+            None => api.patch(&key.name, &params, &apply_patch(body)).await,
+        };
+        let (object, origin) = match patched {
+            Ok(object) if is_exact => (object, Origin::Changed),
+            Ok(object) => (object, Origin::Unchecked),
             // A Configurator rarely has permission to create the objects that it watches.
-            (Err(kube::Error::Api(status)), Patch::Apply(body) | Patch::Merge(body))
+            Err(kube::Error::Api(status))
                 if status.code == 403 && status.message.contains(" cannot ") =>
             {
                 let mut object = stored.as_ref().map_or_else(
@@ -170,7 +175,7 @@ impl OwnerFinder<'_> {
                 json_patch::merge(&mut object, body);
                 (serde_json::from_value(object)?, Origin::Unchecked)
             }
-            (Err(error), _) => return Err(error.into()),
+            Err(error) => return Err(error.into()),
         };
         match self.selects(&object) {
             true => Ok(Owner {
@@ -262,8 +267,8 @@ fn key_in(object: &Value) -> ObjectRef {
 }
 
 /// Returns a patch that uses the same method as the object's last apply: client-side or server-side. With the other method, fields that the
-/// manifest drops would remain.
-fn patch_for(stored: Option<&DynamicObject>, manifest: &Value) -> (PatchParams, Patch<Value>) {
+/// manifest drops would remain. The result has a merge patch only for a client-side apply.
+fn patch_for(stored: Option<&DynamicObject>, manifest: &Value) -> (PatchParams, Option<Value>) {
     let last_applied = stored.and_then(|stored| {
         serde_json::from_str::<Value>(stored.annotations().get(LAST_APPLIED)?).ok()
     });
@@ -272,7 +277,7 @@ fn patch_for(stored: Option<&DynamicObject>, manifest: &Value) -> (PatchParams, 
         json_patch::merge(&mut last_applied, &json!({"metadata": {"namespace": null}}));
         let mut patch = manifest.clone();
         remove_dropped(&last_applied, &mut patch);
-        return (PatchParams::default(), Patch::Merge(patch));
+        return (PatchParams::default(), Some(patch));
     }
     let entries = stored.iter().flat_map(|stored| stored.managed_fields());
     let appliers = entries
@@ -281,10 +286,7 @@ fn patch_for(stored: Option<&DynamicObject>, manifest: &Value) -> (PatchParams, 
     let manager = main
         .and_then(|entry| entry.manager.as_deref())
         .unwrap_or("kubectl");
-    (
-        PatchParams::apply(manager).force(),
-        Patch::Apply(manifest.clone()),
-    )
+    (PatchParams::apply(manager).force(), None)
 }
 
 /// Writes `null` into a merge patch for each field that is only in the earlier manifest. Keeps labels and annotations from other writers.

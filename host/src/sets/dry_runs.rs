@@ -12,7 +12,7 @@ use serde_json::Value;
 use super::requests::{Target, document};
 use super::updates::Update;
 use crate::cluster::faults::fault_of;
-use crate::objects::{WrittenObject, path_segment};
+use crate::objects::{WrittenObject, apply_patch, path_segment};
 
 /// The maximum number of dry runs that narrow down one group of suspects.
 const MAX_DRY_RUNS: usize = 64;
@@ -83,7 +83,7 @@ impl Update<'_> {
             kept.iter()
                 .for_each(|deviation| deviation.keep(&mut body, live));
             let patch =
-                Patch::Apply(self.marked(&document(&body)?, Target::Present(self.uid, None))?);
+                apply_patch(self.marked(&document(&body)?, Target::Present(self.uid, None))?);
             let params = PatchParams::apply(&self.manager).force().dry_run();
             Ok(self
                 .requests()

@@ -445,3 +445,31 @@ impl WebhookHandlers {
         redacted
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_own_finalizer_of_the_host_counts_as_bookkeeping() {
+        let key = ObjectRef {
+            namespace: String::new(),
+            name: "web".into(),
+        };
+        let own = field_manager::finalizer_of(&key);
+        for (manager, finalizers, spec, expected) in [
+            (field_manager::HOST, ["other", &own], 1, true),
+            ("kubectl", ["other", &own], 1, false),
+            (field_manager::HOST, ["other", &own], 2, false),
+            (field_manager::HOST, ["another", &own], 1, false),
+        ] {
+            let request = json!({
+                "options": {"fieldManager": manager},
+                "oldObject": {"metadata": {"finalizers": ["other"]}, "spec": 1},
+                "object": {"metadata": {"finalizers": finalizers}, "spec": spec},
+            });
+            let parsed: AdmissionRequest = serde_json::from_str(&request.to_string()).unwrap();
+            assert_eq!(parsed.is_bookkeeping_of(&key), expected, "{request}");
+        }
+    }
+}

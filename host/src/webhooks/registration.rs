@@ -6,7 +6,7 @@ use std::time::Duration;
 use configurator_core::field_manager;
 use configurator_core::time::Timestamp;
 use kube::ResourceExt as _;
-use kube::api::{Api, DynamicObject, ObjectMeta, Patch, PatchParams, PostParams};
+use kube::api::{Api, DynamicObject, ObjectMeta, PatchParams, PostParams};
 use serde_json::{Value, json};
 
 use super::configuration::{scale_webhook_name, webhook_name};
@@ -280,7 +280,8 @@ async fn replace(
                     dry_run,
                     ..PatchParams::apply(field_manager::HOST)
                 };
-                api.patch(&name, &params, &Patch::Apply(&object)).await?
+                api.patch(&name, &params, &objects::apply_patch(&object))
+                    .await?
             }
             created => created?,
         },

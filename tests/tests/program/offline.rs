@@ -269,5 +269,12 @@ spec:
         let warns = printed.contains("spec.endpoints[0].fromObject: a ledger keeps no fields");
         assert_eq!(warns, by == "Ledger", "{printed}");
     }
+    let plain = (manifest.split("  endpoints:").next().unwrap()).replace("BY", "Ledger");
+    for (kind, allows_finalizer) in [("ConfigMap}", true), ("Pod}", false)] {
+        sandbox.write("dbs.yaml", &plain.replace("ConfigMap}", kind))?;
+        let printed = sandbox.program("validate", "dbs.yaml").succeeds()?;
+        let warns = printed.contains("gets only its name and uid");
+        assert_eq!(warns, allows_finalizer, "{printed}");
+    }
     Ok(())
 }

@@ -40,6 +40,17 @@ fn until_settled_exits_when_all_work_is_done() -> Result<()> {
 }
 
 #[test]
+fn until_settled_exits_for_a_suspended_configurator() -> Result<()> {
+    let sandbox = Sandbox::new()?;
+    let manifest = sandbox.read("pod-config.yaml")?;
+    let suspended = manifest.replacen("\nspec:\n", "\nspec:\n  suspend: true\n", 1);
+    sandbox.write("pod-config.yaml", &suspended)?;
+    let printed = sandbox.settle()?;
+    assert!(!printed.contains('✓'), "{printed}");
+    Ok(())
+}
+
+#[test]
 fn until_settled_waits_for_a_long_run() -> Result<()> {
     let sandbox = Sandbox::new()?;
     let server = Server::start()?;

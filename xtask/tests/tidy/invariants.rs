@@ -140,12 +140,24 @@ fn no_new_file_takes_unreadable_json_for_a_default() {
         host/src/watching/watched.rs
         host/core/src/desired/managed_fields.rs
         host/core/src/desired/marks.rs
-        host/core/src/document.rs
         host/core/src/identifiers.rs
         host/core/src/loop_guard/fields.rs
         host/core/src/loop_guard/trace/targets.rs
         host/core/src/request/exec.rs
         host/guest/src/chart.rs"#]],
+    );
+}
+
+#[test]
+fn every_apply_is_spelled_for_yaml() {
+    // Use `objects::apply_patch`. The sink for Kubernetes sends a handler's own text.
+    check(
+        &["host"],
+        r"Patch::Apply|for_yaml\(",
+        expect![[r#"
+            host/cluster/src/objects.rs
+            host/core/src/document/yaml_safe.rs
+            host/sinks/src/kubernetes/verbs.rs"#]],
     );
 }
 

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_host::host::Host;
+use configurator_host::objects::apply_patch;
 use configurator_host::shards::leases::{GROUP_LABEL, UNSHARDED_LABEL};
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
-use kube::api::{Patch, PatchParams};
+use kube::api::PatchParams;
 use kube::{Api, Client};
 use serde_json::json;
 use tokio::task::JoinHandle;
@@ -103,7 +104,7 @@ impl Writer {
             false => json!({UNSHARDED_LABEL: ""}),
         };
         let annotations = (self.annotations)();
-        let lease = Patch::Apply(json!({
+        let lease = apply_patch(json!({
             "apiVersion": "coordination.k8s.io/v1",
             "kind": "Lease",
             "metadata": {"name": name, "labels": labels, "annotations": annotations},

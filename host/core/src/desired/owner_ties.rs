@@ -113,6 +113,17 @@ mod tests {
     use super::*;
 
     #[test]
+    fn only_the_marks_that_come_from_the_owner_are_removed() {
+        let labelled = |labels: Value| serde_json::json!({"metadata": {"labels": labels}});
+        let owner = labelled(serde_json::json!({marks::PART_OF: "outer", "app": "web"}));
+        let mut copy = owner.clone();
+        assert!(remove_copied_marks(&mut copy, &owner));
+        assert_eq!(copy, labelled(serde_json::json!({"app": "web"})));
+        let mut forged = labelled(serde_json::json!({marks::PART_OF: "another"}));
+        assert!(!remove_copied_marks(&mut forged, &owner));
+    }
+
+    #[test]
     fn only_a_member_that_certainly_goes_with_its_owner_may_refer_to_it() {
         for (policy, on_delete, is_kept) in [
             (Some(Delete), OnDelete::WithOwner, false),

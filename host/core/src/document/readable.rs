@@ -5,6 +5,7 @@
 use std::fmt;
 
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
+use serde_json::value::RawValue;
 
 /// The key by which `serde_json` recognizes its own raw values. It would replace the object with what the value of that key spells.
 const RAW_VALUE_KEY: &str = "$serde_json::private::RawValue";
@@ -20,15 +21,46 @@ pub(super) fn is_suspect(text: &str) -> bool {
         .any(|part| text.contains(part))
 }
 
+/// Returns the UTF-16 unit whose escape starts the text.
+fn unit_at(text: &str) -> Option<u16> {
+    u16::from_str_radix(text.strip_prefix("\\u")?.get(..4)?, 16).ok()
+}
+
+/// Returns the character whose two escapes start the text.
+pub(super) fn pair_at(text: &str) -> Option<char> {
+    let units = [unit_at(text)?, unit_at(text.get(6..)?)?];
+    let character = char::decode_utf16(units).next()?.ok()?;
+    (character.len_utf16() == 2).then_some(character)
+}
+
+/// Returns well-formed JSON with quotes around each number that is beyond the range of `f64`.
+pub(super) fn with_huge_numbers_quoted(text: &str) -> String {
+    let (mut quoted, mut rest) = (String::with_capacity(text.len()), text);
+    while let Some(start) = rest.find(|next| matches!(next, '"' | '-' | '0'..='9')) {
+        let (before, from) = rest.split_at(start);
+        let mut values = serde_json::Deserializer::from_str(from).into_iter::<&RawValue>();
+        let Some(Ok(value)) = values.next() else {
+            break;
+        };
+        let (value, after) = from.split_at(value.get().len());
+        let quote = match value.starts_with('"') || check(value).is_ok() {
+            true => "",
+            false => "\"",
+        };
+        quoted.extend([before, quote, value, quote]);
+        rest = after;
+    }
+    quoted + rest
+}
+
 /// Returns the text with U+FFFD in place of each escape of half a character, or `None` if it has none.
 pub(super) fn without_half_characters(text: &str) -> Option<String> {
-    let unit = |escape: &str| u16::from_str_radix(escape.strip_prefix("\\u")?.get(..4)?, 16).ok();
     let (mut mended, mut rest, mut has_changed) = (String::with_capacity(text.len()), text, false);
     while let Some(start) = rest.find('\\') {
         let (before, escape) = rest.split_at(start);
-        let length = match (unit(escape), escape.get(6..).and_then(unit)) {
-            (Some(0xd800..=0xdbff), Some(0xdc00..=0xdfff)) => Some(12),
-            (Some(0xd800..=0xdfff), _) => None,
+        let length = match unit_at(escape) {
+            _ if pair_at(escape).is_some() => Some(12),
+            Some(0xd800..=0xdfff) => None,
             _ if escape.starts_with("\\\\") => Some(2),
             _ => Some(1),
         };

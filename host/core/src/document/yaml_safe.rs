@@ -4,6 +4,23 @@
 
 use std::fmt::Write as _;
 
+use serde::ser::{Error, Serialize, Serializer};
+use serde_json::value::RawValue;
+
+use super::readable::pair_at;
+
+/// A value that serializes in the spelling of [`for_yaml`].
+#[derive(Debug)]
+pub struct YamlSafe<T>(pub T);
+
+impl<T: Serialize> Serialize for YamlSafe<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let json = serde_json::value::to_raw_value(&self.0).map_err(Error::custom)?;
+        let safe = for_yaml(json.get()).map_or(Ok(json), RawValue::from_string);
+        safe.map_err(Error::custom)?.serialize(serializer)
+    }
+}
+
 const fn needs_escape(character: char) -> bool {
     matches!(
         character,
@@ -38,13 +55,6 @@ pub fn for_yaml(json: &str) -> Option<String> {
     Some(safe)
 }
 
-/// Returns the character whose two escapes start the text.
-fn pair_at(text: &str) -> Option<char> {
-    let unit = |at: usize| u16::from_str_radix(text.get(at..at + 6)?.strip_prefix("\\u")?, 16).ok();
-    let character = char::decode_utf16([unit(0)?, unit(6)?]).next()?.ok()?;
-    (character.len_utf16() == 2).then_some(character)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -53,6 +63,8 @@ mod tests {
     fn only_the_spelling_changes() {
         assert_eq!(for_yaml(r#"{"é": "🚀\u0085"}"#), None);
         let json = "[\"a\u{85}b \u{2028} \u{7f}\u{ffff}\", \"\\ud83d\\uDE80\\u0041\\u0042\\\\ud83d\\\\ude80\"]";
+        let body = serde_json::to_string(&YamlSafe(["a\u{7f}"])).unwrap();
+        assert_eq!(body, r#"["a\u007f"]"#);
         assert_eq!(
             for_yaml(json).unwrap(),
             r#"["a\u0085b \u2028 \u007f\uffff", "🚀\u0041\u0042\\ud83d\\ude80"]"#

@@ -539,7 +539,7 @@ fn step_for_unserved_kind(entry: &Entry, graph: &Graph) -> Step {
         ))
     } else {
         Step::Failed(format!(
-            "the API server does not serve the kind of {}; install its CustomResourceDefinition",
+            "the API server does not serve the kind of {} in this version; check `apiVersion`, or install its CustomResourceDefinition",
             entry.key
         ))
     }

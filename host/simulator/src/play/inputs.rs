@@ -176,7 +176,7 @@ impl World<'_> {
         if object.get("status").is_some() {
             let api = self.api(&ObjectName::of(object)).await?;
             let name = text(object, "/metadata/name");
-            api.patch_status(name, &params, &Patch::Apply(object))
+            api.patch_status(name, &params, &objects::apply_patch(object))
                 .await?;
         }
         Ok(())

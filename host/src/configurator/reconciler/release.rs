@@ -9,7 +9,7 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
 use configurator_core::service_account::ServiceAccount;
-use kube::api::{ApiResource, Patch, PatchParams};
+use kube::api::{ApiResource, PatchParams};
 use kube::{Client, ResourceExt as _};
 use serde_json::json;
 
@@ -311,7 +311,7 @@ async fn add_own_finalizer(
         .patch(
             &key.name,
             &PatchParams::apply(field_manager::HOST).force(),
-            &Patch::Apply(&body),
+            &objects::apply_patch(&body),
         )
         .await
         .map(drop)

@@ -8,7 +8,7 @@ use kube::core::{Request, Status};
 use serde_json::{Value, json};
 
 use crate::configurator::status_fields::write_declared;
-use crate::objects::{self, WrittenObject};
+use crate::objects::{self, WrittenObject, apply_patch};
 use crate::resource::{self, ConfiguratorStatus, HostStatus};
 
 /// Writes the status by server-side apply.
@@ -40,7 +40,13 @@ pub async fn write_host(
         Err(kube::Error::Api(refused)) if status.is_none() && is_about_list(&refused) => {
             let removal = json!([{"op": "test", "path": "/status/hosts/0/name", "value": host}, {"op": "remove", "path": "/status/hosts/0"}]);
             let removal = serde_json::from_value(removal).map_err(kube::Error::SerdeError)?;
-            send(client, key, &PatchParams::default(), Patch::Json(removal)).await
+            send(
+                client,
+                key,
+                &PatchParams::default(),
+                Patch::<()>::Json(removal),
+            )
+            .await
         }
         applied => applied,
     }
@@ -67,14 +73,14 @@ async fn apply(
         "status": status,
     });
     let params = PatchParams::apply(manager).force();
-    write_declared(body, |body| send(client, key, &params, Patch::Apply(body))).await
+    write_declared(body, |body| send(client, key, &params, apply_patch(body))).await
 }
 
 async fn send(
     client: &Client,
     key: &ObjectRef,
     params: &PatchParams,
-    patch: Patch<Value>,
+    patch: Patch<impl serde::Serialize>,
 ) -> Result<(), kube::Error> {
     let objects = objects::api_for(client.clone(), &resource::kind_of(key), &key.namespace);
     let request = Request::new(objects.resource_url());

@@ -102,11 +102,21 @@ fn pools(group: &str, versions: &[&str]) -> Value {
 
 /// Makes the Configurator run a script for Pools, and creates the Pool `web`. A new phase keeps the server from merging two scripts.
 async fn run(scene: &Scene, kind: (&str, &str), phase: &str, script: Value) -> Result<()> {
+    run_with(scene, kind, (phase, script), json!({})).await
+}
+
+async fn run_with(
+    scene: &Scene,
+    kind: (&str, &str),
+    (phase, script): (&str, Value),
+    spec: Value,
+) -> Result<()> {
     let group = kind.0.split('/').next();
     let rule = json!({"apiGroups": ["", group], "resources": ["*"], "namespaces": ["*"], "verbs": ["get", "apply", "delete", "watch"]});
     let watch = json!({"apiVersion": kind.0, "kind": kind.1});
     scene
         .configure(|object| {
+            json_patch::merge(&mut object["spec"], &spec);
             json_patch::merge(&mut object["spec"]["watch"], &watch);
             object["spec"]["capabilities"]["kubernetes"] = json!([rule]);
             object["spec"]["parameters"] = json!({phase: script});
@@ -118,6 +128,24 @@ async fn run(scene: &Scene, kind: (&str, &str), phase: &str, script: Value) -> R
         .world
         .apply(&member(kind, "web", metadata)["object"])
         .await
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_event_reports_conditions_that_the_schema_refuses() -> Result<()> {
+    let (scene, kind) = (
+        Scene::embedded("shop").await?,
+        ("strict.example/v1", "Pool"),
+    );
+    let mut definition = pools("strict.example", &["v1"]);
+    let status = json!({"type": "object", "required": ["note"], "x-kubernetes-preserve-unknown-fields": true, "properties": {"note": {"type": "string"}}});
+    definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["status"] = status;
+    scene.world.apply(&definition).await?;
+    let twice = json!({"desired": {"entries": [entry("a", ""), entry("a", "")]}});
+    let spec = json!({"statusConditions": true});
+    run_with(&scene, kind, ("root", twice), spec).await?;
+    let messages = scene.events("StatusRefused").await?;
+    ensure!(messages[0].contains("status.note"), "{messages:?}");
+    scene.world.stop().await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -10,6 +10,7 @@ use configurator_host::call_mode::CallMode;
 use configurator_host::clock::{Clock as _, SharedClock, SystemClock, VirtualClock};
 use configurator_host::host::{DefaultPolicy, Host};
 use configurator_host::objects::ObjectError;
+use configurator_host::objects::apply_patch;
 use configurator_host::recording::Recorder;
 use configurator_host::seal::StateKey;
 use configurator_host::sinks::configstore::EmbeddedConfigStore;
@@ -19,7 +20,7 @@ use configurator_simulator::api::api_options;
 use configurator_simulator::play::NamedSecrets;
 use configurator_simulator::ties::break_ties;
 use k8s_openapi::api::core::v1::Namespace;
-use kube::api::{Patch, PatchParams};
+use kube::api::PatchParams;
 use kube::client::Body;
 use kube::{Api, Client};
 use tokio::sync::Notify;
@@ -101,7 +102,7 @@ impl<'a> TestEnvironment<'a> {
                 .patch(
                     name,
                     &PatchParams::apply("testplane"),
-                    &Patch::Apply(namespace),
+                    &apply_patch(namespace),
                 )
                 .await
                 .map_err(ObjectError::from)?;

@@ -146,7 +146,7 @@ fn a_kind_that_is_not_served_is_awaited_only_if_its_definition_is_an_entry() {
         expect![[r#"
             remove widgets
             failed
-              widget: failed: the API server does not serve the kind of Widget.shop.example other/widget; install its CustomResourceDefinition
+              widget: failed: the API server does not serve the kind of Widget.shop.example other/widget in this version; check `apiVersion`, or install its CustomResourceDefinition
               - widgets: Deferred
         "#]],
     );
