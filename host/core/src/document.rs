@@ -117,6 +117,11 @@ impl Document {
         self.0.clone()
     }
 
+    /// Returns the first integer that a Kubernetes API would round.
+    pub(crate) fn inexact_integer(&self) -> Option<&str> {
+        readable::inexact_integer(&self.0)
+    }
+
     /// Returns the length of the text in bytes.
     #[must_use]
     pub fn size(&self) -> usize {
@@ -257,6 +262,15 @@ mod tests {
         assert_eq!(opened.as_str(), text);
         let expected = serde_json::json!({"a": ["-1E400", 2], "1e400 \" 3": "1e999"});
         assert_eq!(opened.to_value(), expected);
+    }
+
+    #[test]
+    fn only_an_integer_that_a_server_would_round_is_inexact() {
+        let exact = r#"[-9223372036854775808, 100000000000000000000, 0.12345678901234567890123, "9223372036854775809""#;
+        for (rest, expected) in [("]", None), (",9223372036854775809]", Some("9223372036854775809"))] {
+            let document = Document::parse(format!("{exact}{rest}")).unwrap();
+            assert_eq!(document.inexact_integer(), expected);
+        }
     }
 
     #[test]

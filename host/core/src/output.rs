@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::desired::Content;
 use crate::desired::check::Defaults;
+use crate::document::Document;
 use crate::desired::writes::check_writes;
 use crate::fault::{Fault, FaultKind};
 use crate::handler::{HandlerOutput, Outcome};
@@ -93,6 +95,11 @@ pub fn check(output: &HandlerOutput, rules: OutputRules<'_>) -> Result<(), Fault
             partition: rules.partition,
         };
         check_writes(set, requests, defaults).map_err(invalid)?;
+        for entry in &set.entries {
+            if let Content::Kubernetes(object) = &entry.content {
+                check_integers(object, || format!("the entry {}", quoted(&entry.name)))?;
+            }
+        }
     }
     let args = output.pass_through_args.iter().map(|(name, _)| name);
     check_distinct("pass-through arguments", args).map_err(invalid)?;
@@ -114,8 +121,18 @@ pub fn check(output: &HandlerOutput, rules: OutputRules<'_>) -> Result<(), Fault
         if !is_object(status.status.as_str()) {
             return Err(invalid("a status must be a JSON object".to_owned()));
         }
+        check_integers(&status.status, || "the status".to_owned())?;
     }
     Ok(())
+}
+
+fn check_integers(object: &Document, place: impl FnOnce() -> String) -> Result<(), Fault> {
+    object.inexact_integer().map_or(Ok(()), |number| {
+        Err(invalid(format!(
+            "{} has the integer {number:.40}, which Kubernetes would round; write it as a string",
+            place()
+        )))
+    })
 }
 
 /// Checks the reads of a pipeline's step or of a suspended handler.
@@ -164,6 +181,9 @@ fn check_requests(
             message: format!("request {:?}: {}", request.name, fault.message),
             ..fault
         })?;
+        if let Operation::Kubernetes(KubernetesRequest { body: Some(body), .. }) = &request.operation {
+            check_integers(body, || format!("the request {}", quoted(&request.name)))?;
+        }
     }
     Ok(())
 }

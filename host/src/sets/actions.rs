@@ -80,6 +80,8 @@ pub(super) struct PreparedAction {
     pub(super) has_replicas: bool,
     /// True if the member is a headless Service.
     pub(super) is_headless: bool,
+    /// True if the member is a workload whose Pods have a ServiceAccount.
+    pub(super) names_account: bool,
     /// The nonce of a member whose uid the inventory does not have yet.
     pub(super) unconfirmed: Option<String>,
     pub(super) step: PreparedStep,
@@ -219,6 +221,7 @@ impl PreparedAction {
             generation: seen.and_then(|seen| seen.generation),
             has_replicas: seen.is_some_and(|seen| seen.replicas.is_some()),
             is_headless: seen.is_some_and(|seen| seen.is_headless),
+            names_account: seen.is_some_and(|seen| seen.names_account),
             unconfirmed: member
                 .filter(|member| member.uid.is_none())
                 .map(|member| member.nonce.clone()),

@@ -129,6 +129,20 @@ impl LiveSet {
         has_drifted
     }
 
+    /// Returns the fields of an entry that the response to its write lacks.
+    pub(super) fn dropped_fields(&self, key: &MemberKey, written: &Value) -> Option<Vec<String>> {
+        let (entry, compiled) = self.desired.as_ref()?.entry_of(key)?;
+        let member = self.members.get(key)?.member.as_ref()?;
+        let receipt = self.stored.receipts.get(&member.nonce);
+        if receipt.admitted.is_empty() || marks::digest_of(written) != Some(&compiled.digest) {
+            return None;
+        }
+        let desired = desired_object(entry, compiled.kind.as_ref(), written);
+        let dropped = deviations(&desired, written).into_iter();
+        let dropped = Vec::from_iter(dropped.filter(Deviation::is_dropped).map(|one| one.pointer()));
+        (!dropped.is_empty()).then_some(dropped)
+    }
+
     /// Returns whether the receipt of a member proves a change that a run would repair.
     pub(super) fn differs_from_imprint(&self, key: &MemberKey, object: &Value) -> bool {
         let member = self

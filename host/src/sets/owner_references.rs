@@ -13,9 +13,9 @@ use super::requests::MemberRequests;
 
 impl MemberActions<'_> {
     /// Removes the references that the set has applied, and returns whether there were any.
-    pub(super) async fn remove_owner_references(self, set: &mut LiveSet) -> Result<bool, Fault> {
+    pub(super) async fn remove_owner_references(self, set: &mut LiveSet, exposed: Vec<MemberKey>) -> Result<bool, Fault> {
         let mut has_changed = false;
-        for key in set.exposed_members() {
+        for key in exposed {
             let declared =
                 (set.desired.as_ref()).and_then(|desired| desired.entry_of(&key)?.1.kind.clone());
             let kind = match declared {
@@ -41,9 +41,9 @@ impl MemberActions<'_> {
 }
 
 impl LiveSet {
-    /// Returns the members that refer to the owner, although its deletion may keep them.
-    pub(super) fn exposed_members(&self) -> Vec<MemberKey> {
-        let policy = policy::by_name(&self.stored.termination_policy);
+    /// Returns the members that refer to the owner, although its deletion may keep them. A suspended set keeps all.
+    pub(super) fn exposed_members(&self, is_suspended: bool) -> Vec<MemberKey> {
+        let policy = policy::by_name(&self.stored.termination_policy).filter(|_| !is_suspended);
         let exposed = self.members.inventory().filter(|(key, member)| {
             self.seen.get(*key).is_some_and(|seen| seen.refers_to_owner)
                 && may_keep(policy, member.facts.on_delete, key.is_container())

@@ -51,11 +51,17 @@ impl<'a> OutcomeRecorder<'a> {
         let rejection = match outcome {
             ActionOutcome::Observed(object, source) => {
                 set.observe(key, object.as_deref(), source, now);
+                if let (Some(object), ReadSource::Write) = (&object, source) {
+                    self.drift.report_dropped(set, key, object);
+                }
                 None
             }
             ActionOutcome::Created(response) => {
                 match object_in(&response) {
-                    Some(object) => drop(set.observe(key, Some(&object), ReadSource::Write, now)),
+                    Some(object) => {
+                        set.observe(key, Some(&object), ReadSource::Write, now);
+                        self.drift.report_dropped(set, key, &object);
+                    }
                     None => set.invalidate(key),
                 }
                 None

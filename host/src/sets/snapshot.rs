@@ -30,6 +30,8 @@ pub(super) struct MemberSnapshot {
     pub(super) refers_to_owner: bool,
     /// True if the object is a headless Service.
     pub(super) is_headless: bool,
+    /// True if the object is a workload whose Pods have a ServiceAccount.
+    pub(super) names_account: bool,
     /// What the object waits for, if it is waiting although the rules of its kind find it healthy.
     pub(super) wait: Option<super::waits::Wait>,
 }
@@ -59,6 +61,7 @@ impl MemberSnapshot {
             unused_class: super::waits::class_of_unused_claim(object).map(Box::from),
             refers_to_owner: false,
             is_headless: configurator_core::desired::ownership::is_headless(object),
+            names_account: configurator_core::desired::ownership::names_account(object),
             wait: None,
         }
     }
@@ -128,6 +131,7 @@ mod tests {
             unused_class: None,
             refers_to_owner: false,
             is_headless: false,
+            names_account: false,
             wait: None,
             replicas: None,
             version: None,

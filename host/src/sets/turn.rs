@@ -157,9 +157,10 @@ impl<'a> Attempt<'a> {
                 {
                     continue;
                 }
-                if let (Goal::Desired(..), None) = (goal, hold)
-                    && !set.exposed_members().is_empty()
-                    && Box::pin(actions.remove_owner_references(set)).await?
+                if let Goal::Desired(..) = goal
+                    && let exposed = set.exposed_members(hold.is_some())
+                    && !exposed.is_empty()
+                    && Box::pin(actions.remove_owner_references(set, exposed)).await?
                 {
                     continue;
                 }

@@ -131,6 +131,7 @@ impl<'a> Update<'a> {
             || is_secret
             || copies_values
             || prepared.is_headless
+            || prepared.names_account && !ownership::names_account(&self.object.to_value())
             || self.entry.has_completed
         {
             attempt.live = self.read().await?;
@@ -389,6 +390,7 @@ impl<'a> Update<'a> {
         {
             json_patch::merge(&mut body, &json!({"spec": {"replicas": count}}));
         }
+        ownership::clear_account(&mut body, live, &self.manager);
         body
     }
 

@@ -146,6 +146,24 @@ impl Deviation<'_> {
         format!("{} {} {}", self.pointer(), self.wanted, self.found)
     }
 
+    /// Returns whether the member lacks a value that says something. Servers omit zeros and empty values, and correct metadata.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_dropped(&self) -> bool {
+        fn says_something(value: &Value) -> bool {
+            match value {
+                Value::Null => false,
+                Value::Bool(flag) => *flag,
+                Value::Number(number) => number.as_f64() != Some(0.0),
+                Value::String(text) => !text.is_empty(),
+                Value::Array(items) => !items.is_empty(),
+                Value::Object(fields) => fields.values().any(says_something),
+            }
+        }
+        let is_metadata = matches!(self.path.first(), Some(Step::Field("metadata")));
+        self.found.is_null() && !is_metadata && says_something(self.wanted)
+    }
+
     fn share_of(&self, record: &Value) -> Option<Share> {
         let mut set = record.get("fieldsV1")?;
         for step in &self.path {

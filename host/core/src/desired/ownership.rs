@@ -13,6 +13,8 @@ use super::field_paths::{ManagedField, find, identity, is_applied_by, records, t
 use super::marks;
 use crate::field::{at, text};
 
+/// The field of a Pod that names its ServiceAccount, and its deprecated alias.
+const ACCOUNT_FIELDS: [&str; 2] = ["serviceAccountName", "serviceAccount"];
 /// The number of steps that a hash covers. A deeper field counts as its ancestor.
 const MAX_DEPTH: usize = 10;
 /// The number of fields of earlier entries that a set remembers.
@@ -249,6 +251,35 @@ pub fn drops_headless(desired: &Value, live: &Value, manager: &str) -> bool {
         && text("/spec/clusterIP").is_empty()
         && desired.pointer("/spec/clusterIPs/0").is_none()
         && text("/spec/type") != "ExternalName"
+}
+
+/// Returns the pointer to the spec of a built-in workload's Pods.
+fn pod_spec(object: &Value) -> Option<&'static str> {
+    match (text(object, "/apiVersion"), text(object, "/kind")) {
+        ("batch/v1", "CronJob") => Some("/spec/jobTemplate/spec/template/spec"),
+        ("apps/v1" | "batch/v1", _) | ("v1", "ReplicationController") => Some("/spec/template/spec"),
+        _ => None,
+    }
+}
+
+/// Returns whether an object is a workload whose Pods have a ServiceAccount.
+#[doc(hidden)]
+#[must_use]
+pub fn names_account(object: &Value) -> bool {
+    let spec = pod_spec(object).and_then(|spec| at(object, spec));
+    spec.is_some_and(|spec| ACCOUNT_FIELDS.iter().any(|field| spec.get(field).is_some_and(|name| name.as_str().is_some_and(|name| !name.is_empty()))))
+}
+
+/// Makes an apply remove the ServiceAccount that `manager` has set earlier. A server refills each of the two fields from the other.
+#[doc(hidden)]
+pub fn clear_account(body: &mut Value, live: &Value, manager: &str) {
+    if !names_account(body)
+        && names_account(live)
+        && names_account(&super::managed_fields::owned_by(manager, live))
+        && let Some(Value::Object(spec)) = pod_spec(body).and_then(|spec| body.pointer_mut(spec))
+    {
+        spec.extend(ACCOUNT_FIELDS.map(|field| (field.to_owned(), Value::from(""))));
+    }
 }
 
 #[cfg(test)]

@@ -33,24 +33,45 @@ pub(super) fn pair_at(text: &str) -> Option<char> {
     (character.len_utf16() == 2).then_some(character)
 }
 
-/// Returns well-formed JSON with quotes around each number that is beyond the range of `f64`.
-pub(super) fn with_huge_numbers_quoted(text: &str) -> String {
-    let (mut quoted, mut rest) = (String::with_capacity(text.len()), text);
-    while let Some(start) = rest.find(|next| matches!(next, '"' | '-' | '0'..='9')) {
-        let (before, from) = rest.split_at(start);
+/// Splits well-formed JSON into its strings and numbers, each with the text before it. The last item has only that text.
+fn scalars(text: &str) -> impl Iterator<Item = (&str, &str)> {
+    let mut rest = Some(text);
+    std::iter::from_fn(move || {
+        let text = rest.take()?;
+        let start = text.find(|next| matches!(next, '"' | '-' | '0'..='9'));
+        let (before, from) = text.split_at(start.unwrap_or(text.len()));
         let mut values = serde_json::Deserializer::from_str(from).into_iter::<&RawValue>();
         let Some(Ok(value)) = values.next() else {
-            break;
+            return Some((text, ""));
         };
-        let (value, after) = from.split_at(value.get().len());
-        let quote = match value.starts_with('"') || check(value).is_ok() {
-            true => "",
-            false => "\"",
-        };
-        quoted.extend([before, quote, value, quote]);
-        rest = after;
-    }
-    quoted + rest
+        rest = from.get(value.get().len()..);
+        Some((before, value.get()))
+    })
+}
+
+/// Returns well-formed JSON with quotes around each number that is beyond the range of `f64`.
+pub(super) fn with_huge_numbers_quoted(text: &str) -> String {
+    let parts = scalars(text).flat_map(|(before, value)| {
+        let is_huge = !value.is_empty() && !value.starts_with('"') && check(value).is_err();
+        let quote = if is_huge { "\"" } else { "" };
+        [before, quote, value, quote]
+    });
+    parts.collect()
+}
+
+/// Returns the first integer that neither `i64` nor `f64` holds.
+pub(super) fn inexact_integer(text: &str) -> Option<&str> {
+    /// Every integer with fewer digits fits into `i64`.
+    const DIGITS: usize = 19;
+    // Few texts pass this check, which looks at a fraction of the bytes. Such a run of digits covers one whole chunk.
+    let mut chunks = text.as_bytes().chunks_exact(DIGITS.div_ceil(2));
+    chunks.find(|chunk| chunk.iter().all(u8::is_ascii_digit))?;
+    scalars(text).map(|(_, value)| value).find(|value| {
+        value.len() >= DIGITS
+            && !value.contains(['"', '.', 'e', 'E'])
+            && value.parse::<i64>().is_err()
+            && value.parse::<f64>().is_ok_and(|near| near.to_string() != *value)
+    })
 }
 
 /// Returns the text with U+FFFD in place of each escape of half a character, or `None` if it has none.
