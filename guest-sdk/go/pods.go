@@ -19,6 +19,8 @@ type Exec struct {
 	LimitBytes int
 	// Binary keeps the exact bytes of the standard output.
 	Binary bool
+	// Repeatable lets the host run the command again if its outcome is unknown. Set it for a command that only reads.
+	Repeatable bool
 }
 
 // ExecOutput is the result of a command.
@@ -36,6 +38,7 @@ func (e Exec) Operation() Operation {
 	setOption(body, "container", e.Container)
 	setOption(body, "limitBytes", e.LimitBytes)
 	setOption(body, "binary", e.Binary)
+	setOption(body, "repeatable", e.Repeatable)
 	if e.NoCheck {
 		body["check"] = false
 	}

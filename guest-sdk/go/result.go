@@ -248,8 +248,16 @@ func (r *HTTPResponse) Header(name string) string {
 	return ""
 }
 
-// Read parses the body, like [JSON.Read]. It returns a fatal error if the body is invalid JSON.
+// Read parses the body, like [JSON.Read]. A body that does not fit is a fatal error, unless the status is 408, 429 or 5xx.
 func (r *HTTPResponse) Read(into any) error {
+	err := r.read(into)
+	if err != nil && (r.Status == 408 || r.Status == 429 || r.Status >= 500) {
+		return Retry(fmt.Sprintf("the endpoint responded with the status %d, and without the expected JSON", r.Status))
+	}
+	return err
+}
+
+func (r *HTTPResponse) read(into any) error {
 	if !utf8.Valid(r.Body) || !json.Valid(r.Body) {
 		return Fatal("the response body is not valid JSON")
 	}

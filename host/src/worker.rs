@@ -124,6 +124,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
     let resource = parts.context.resource.clone();
     let cache = parts.context.cache.clone();
     let sets = parts.context.sets.clone();
+    let latest_retry = parts.context.effects.retry.clone();
     let tasks = parts.tasks.clone();
     let rate_limiter = NamespaceRateLimiter {
         rates: parts.run_rates.clone(),
@@ -167,6 +168,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         resource,
         cache,
         sets,
+        latest_retry,
         report,
         stop,
         retry,
@@ -233,6 +235,7 @@ impl Worker {
             if is_draining {
                 self.queue.drain();
                 self.runs.drain();
+                self.parts.context.executor.stop();
                 self.listing.cancel_read();
                 self.commands.cancel_verification();
                 self.lookups.clear();

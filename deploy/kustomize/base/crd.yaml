@@ -608,6 +608,13 @@ spec:
                           - name
                           type: object
                       type: object
+                    idempotencyKeys:
+                      description: What a server does with the header `Idempotency-Key`.
+                      enum:
+                      - Honored
+                      - Ignored
+                      nullable: true
+                      type: string
                     name:
                       description: "The name in the URLs of handlers: `endpoint://NAME/PATH`."
                       type: string
@@ -4046,6 +4053,13 @@ spec:
                           - name
                           type: object
                       type: object
+                    idempotencyKeys:
+                      description: What a server does with the header `Idempotency-Key`.
+                      enum:
+                      - Honored
+                      - Ignored
+                      nullable: true
+                      type: string
                     name:
                       description: "The name in the URLs of handlers: `endpoint://NAME/PATH`."
                       type: string

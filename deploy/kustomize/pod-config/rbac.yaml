@@ -144,3 +144,30 @@ subjects:
 - kind: ServiceAccount
   name: configurator
   namespace: configurator
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: configurator-finalizers
+rules:
+- apiGroups:
+  - configurator.dev
+  resources:
+  - clusterconfigurators
+  resourceNames:
+  - pod-config
+  verbs:
+  - patch
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: configurator-finalizers
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: configurator-finalizers
+subjects:
+- kind: ServiceAccount
+  name: configurator
+  namespace: configurator

@@ -14,6 +14,10 @@ const char *cfgr_response_header(const cfgr_http_response *response, const char 
 
 const cfgr_error *cfgr_response_json(const cfgr_http_response *response, cfgr_json *json) {
     *json = cfgr_parse_bytes(response->body, response->body_size);
+    if (cfgr_is_absent(*json) && (response->status == 408 || response->status == 429 || response->status >= 500)) {
+        return cfgr_retry(cfgr_concat("the endpoint responded with the status ", cfgr_decimal(response->status),
+                                      ", and without the expected JSON"));
+    }
     return cfgr_is_absent(*json) ? cfgr_fatal("the response body is not valid JSON") : NULL;
 }
 

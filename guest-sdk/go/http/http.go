@@ -18,6 +18,9 @@ func Header(name, value string) Option {
 // Body sets the request body.
 func Body(body []byte) Option { return func(o *configurator.HTTPOperation) { o.Body = body } }
 
+// Repeatable marks a request that only reads, such as a query by POST. It gets no key, and a retry sends it again.
+func Repeatable() Option { return Header("configurator-repeatable", "true") }
+
 // Get creates a GET request.
 func Get(url string, options ...Option) configurator.Operation { return New("GET", url, options...) }
 
@@ -36,6 +39,6 @@ func New(method, url string, options ...Option) configurator.Operation {
 	return operation
 }
 
-// Follow returns the URL that requests a link through a named endpoint. The link is an absolute URL, or starts with a slash. The host
+// Follow returns the URL that requests a link through a named endpoint. A relative link must come from a response's Link. The host
 // refuses it unless it is at or below the endpoint's base URL.
 func Follow(endpoint, link string) string { return "endpoint://" + endpoint + "@" + link }

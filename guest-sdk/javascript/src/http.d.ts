@@ -13,6 +13,8 @@ export interface Headers {
 /** A string body is sent as UTF-8. */
 export interface Body {
   body?: string | Uint8Array;
+  /** Set it for a request that only reads, such as a query by POST. It gets no key, and a retry sends it again. */
+  repeatable?: boolean;
 }
 
 /** Creates a request with any method, written in upper case. The URL must not contain credentials. */
@@ -22,7 +24,7 @@ export function get(url: string, options?: Headers): Operation;
 /** Creates a POST request. */
 export function post(url: string, options?: Headers & Body): Operation;
 /**
- * Returns the URL that requests a link through a named endpoint. The link is an absolute URL, or starts with `/`. The host refuses it unless
+ * Returns the URL that requests a link through a named endpoint. A relative link must come from a response's `link`. The host refuses it unless
  * it is at or below the endpoint's base URL.
  */
 export function follow(endpoint: string, link: string): string;

@@ -10,9 +10,12 @@
  * header unless the request has one. The key is the same on every attempt, even after the host restarts. `headers` are values by name, or
  * name-value pairs, in which a name may repeat.
  */
-export function send(method, url, { headers = {}, body } = {}) {
+export function send(method, url, { headers = {}, body, repeatable = false } = {}) {
   const sent = typeof body === 'string' ? new TextEncoder().encode(body) : body;
   const pairs = Symbol.iterator in headers ? [...headers] : Object.entries(headers);
+  if (repeatable) {
+    pairs.push(['configurator-repeatable', 'true']);
+  }
   return { tag: 'http', val: { method, url, headers: pairs, body: sent } };
 }
 
@@ -22,8 +25,8 @@ export function get(url, { headers } = {}) {
 }
 
 /** Creates a POST request. */
-export function post(url, { headers, body } = {}) {
-  return send('POST', url, { headers, body });
+export function post(url, { headers, body, repeatable = false } = {}) {
+  return send('POST', url, { headers, body, repeatable });
 }
 
 /** Returns the URL that requests a link through a named endpoint. */

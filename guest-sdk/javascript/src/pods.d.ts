@@ -12,6 +12,8 @@ export interface ExecOptions {
   limitBytes?: number;
   /** Keeps the exact bytes of the standard output. */
   binary?: boolean;
+  /** The host may run the command again if its outcome is unknown. Set it for a command that only reads. */
+  repeatable?: boolean;
 }
 
 /** The result of a command. */

@@ -8,11 +8,11 @@ import { Extension } from './extension.js';
 import { POD } from './kubernetes.js';
 
 /** @type {typeof pods.exec} */
-export function exec(namespace, pod, command, { container, stdin, check, limitBytes, binary } = {}) {
+export function exec(namespace, pod, command, { container, stdin, check, limitBytes, binary, repeatable } = {}) {
   if (!Array.isArray(command) || command.length === 0 || command.some((word) => typeof word !== 'string')) {
     throw new HandlerError('a command must be a list of strings, with the program first, such as ["ls", "-l"]', { fatal: true });
   }
-  const body = { binary: binary || undefined, check, command, container, limitBytes, ...inputOf(stdin) };
+  const body = { binary: binary || undefined, check, command, container, limitBytes, repeatable: repeatable || undefined, ...inputOf(stdin) };
   return new Extension('configurator.dev/exec').requestWith('create', `${namespace}/${pod}`, body);
 }
 

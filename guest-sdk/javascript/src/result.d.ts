@@ -44,7 +44,7 @@ export class HttpResponse {
   link(relation: string): string | undefined;
   /** The body as text. */
   text(): string;
-  /** Parses the body. Fails fatally if it is invalid JSON. */
+  /** Parses the body. Invalid JSON is a fatal error, unless the status is 408, 429 or 5xx. */
   json<T = any>(): T;
 }
 

@@ -32,11 +32,14 @@ export class HttpResponse {
     return new TextDecoder().decode(this.body);
   }
 
-  /** Parses the body. Fails fatally if it is invalid JSON. */
+  /** Parses the body. Invalid JSON is a fatal error, unless the status is 408, 429 or 5xx. */
   json() {
     try {
       return JSON.parse(new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(this.body));
     } catch {
+      if (this.status === 408 || this.status === 429 || this.status >= 500) {
+        throw new HandlerError(`the endpoint responded with the status ${this.status}, and without the expected JSON`);
+      }
       throw new HandlerError('the response body is not valid JSON', { fatal: true });
     }
   }

@@ -18,7 +18,7 @@ test('the first match answers under the options of the command', () => {
       { command, stdout: bytes },
     ],
   });
-  const { exitCode, stderr, truncated } = cluster.exec(...PSQL, { check: false, limitBytes: 2 });
+  const { exitCode, stderr, truncated } = cluster.exec(...PSQL, { check: false, limitBytes: 2, repeatable: true });
   assert.deepEqual([exitCode, stderr, truncated], [3, 'n', true]);
   const { stdout, stdoutBytes } = cluster.exec(...PSQL, { stdin: bytes, binary: true, timeout: 5 });
   assert.deepEqual([stdout, stdoutBytes], ['\ufffd\0', bytes]);

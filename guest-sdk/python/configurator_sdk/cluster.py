@@ -177,6 +177,7 @@ class Cluster:
         check: bool = True,
         limit_bytes: int | None = None,
         binary: bool = False,
+        repeatable: bool = False,
         **options: Any,
     ) -> pods.ExecOutput:
         """Runs a command with `send`. Takes the options of `pods.exec` and of `request`, such as `timeout`.
@@ -184,7 +185,7 @@ class Cluster:
         Without `name`, the SDK numbers the commands of each Pod, so they must have the same order in every round.
         """
         operation = pods.exec(
-            namespace, pod, command, container=container, stdin=stdin, check=check, limit_bytes=limit_bytes, binary=binary
+            namespace, pod, command, container=container, stdin=stdin, check=check, limit_bytes=limit_bytes, binary=binary, repeatable=repeatable
         )
         name = name or self._numbered(f"exec {namespace}/{pod}"[: _read_name.MAX_LABEL])
         return pods.ExecOutput.of(self.send(name, operation, **options))

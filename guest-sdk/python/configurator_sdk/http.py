@@ -21,15 +21,19 @@ def send(
     *,
     headers: Headers | None = None,
     body: bytes | str | None = None,
+    repeatable: bool = False,
 ) -> wire.Operation:
     """Creates a request with any method, written in upper case. The URL must not contain credentials. A `str` body is sent as UTF-8.
 
     The header `host` is refused, because the URL determines it. `content-length` must match the body. The host adds an `Idempotency-Key`
     header unless the request has one. The key is the same on every attempt, even after the host restarts.
+
+    Set `repeatable` for a request that only reads, such as a query by POST. It gets no key, and a retry sends it again.
     """
     sent = well_formed(body).encode() if isinstance(body, str) else body
     pairs = headers.items() if isinstance(headers, Mapping) else headers or ()
-    return wire.Operation_Http(wire.HttpRequest(method, url, list(pairs), sent))
+    mark = [("configurator-repeatable", "true")] if repeatable else []
+    return wire.Operation_Http(wire.HttpRequest(method, url, [*pairs, *mark], sent))
 
 
 def get(url: str, *, headers: Headers | None = None) -> wire.Operation:
@@ -37,14 +41,14 @@ def get(url: str, *, headers: Headers | None = None) -> wire.Operation:
     return send("GET", url, headers=headers)
 
 
-def post(url: str, *, headers: Headers | None = None, body: bytes | str | None = None) -> wire.Operation:
+def post(url: str, *, headers: Headers | None = None, body: bytes | str | None = None, repeatable: bool = False) -> wire.Operation:
     """Creates a POST request."""
-    return send("POST", url, headers=headers, body=body)
+    return send("POST", url, headers=headers, body=body, repeatable=repeatable)
 
 
 def follow(endpoint: str, link: str) -> str:
     """Returns the URL that requests a link through a named endpoint.
 
-    The link is an absolute URL, or starts with `/`. The host refuses it unless it is at or below the endpoint's base URL.
+    A relative link must come from `HttpResponse.link`. The host refuses it unless it is at or below the endpoint's base URL.
     """
     return f"endpoint://{endpoint}@{link}"

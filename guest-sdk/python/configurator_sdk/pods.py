@@ -26,6 +26,7 @@ def exec(
     check: bool = True,
     limit_bytes: int | None = None,
     binary: bool = False,
+    repeatable: bool = False,
 ) -> wire.Operation:
     """Runs a program with its arguments, without a shell. This is a write, and needs a rule in `capabilities.exec`.
 
@@ -33,6 +34,7 @@ def exec(
     - `check`: an exit code other than 0 fails the request.
     - `limit_bytes`: the most bytes to keep of each output stream.
     - `binary`: keeps the exact bytes of the standard output.
+    - `repeatable`: the host may run the command again if its outcome is unknown. Set it for a command that only reads.
     """
     if isinstance(command, str) or not isinstance(command, Sequence) or not command or not all(isinstance(one, str) for one in command):
         raise HandlerError('a command must be a list of strings, with the program first, such as ["ls", "-l"]', fatal=True)
@@ -48,6 +50,7 @@ def exec(
         command=list(command),
         container=container,
         limitBytes=limit_bytes,
+        repeatable=repeatable or None,
         stdin=stdin,
         stdinBase64=encoded,
     )

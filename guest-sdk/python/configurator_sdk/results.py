@@ -42,10 +42,12 @@ class HttpResponse:
         return None
 
     def json(self) -> Any:
-        """Parses the body. Fails fatally if it is invalid JSON."""
+        """Parses the body. Invalid JSON is a fatal error, unless the status is 408, 429 or 5xx."""
         try:
             return document.value(self.body.decode())
         except ValueError as error:
+            if self.status in (408, 429) or self.status >= 500:
+                raise HandlerError(f"the endpoint responded with the status {self.status}, and without the expected JSON") from error
             raise HandlerError("the response body is not valid JSON", fatal=True) from error
 
 

@@ -20,7 +20,7 @@ class ScriptTest(unittest.TestCase):
             FakeExec(["psql"], stdout=b"\xff\0"),
         ]
         cluster = FakeCluster(execs=execs)
-        self.assertEqual(cluster.exec(*PSQL, check=False, limit_bytes=2), pods.ExecOutput(3, "", b"", "n", True))
+        self.assertEqual(cluster.exec(*PSQL, check=False, limit_bytes=2, repeatable=True), pods.ExecOutput(3, "", b"", "n", True))
         self.assertEqual(cluster.exec(*PSQL, stdin=b"\xfe", binary=True, timeout=timedelta(seconds=5)).stdout_bytes, b"\xff\0")
         lost = cluster.send("drop", pods.exec(*PSQL, stdin="DROP x"), on_error=OnError.CATCH_ERROR)
         self.assertEqual(lost.error.kind, ErrorKind.OUTCOME_UNKNOWN)

@@ -59,6 +59,11 @@ impl Http {
         self
     }
 
+    /// Marks a request that only reads, such as a query by POST. It gets no key, and a retry sends it again.
+    pub fn repeatable(self) -> Http {
+        self.header("configurator-repeatable", "true")
+    }
+
     /// Sets the body.
     pub fn body(mut self, body: impl Into<Vec<u8>>) -> Http {
         self.request.body = Some(body.into());
@@ -72,7 +77,7 @@ impl Http {
     }
 }
 
-/// Returns the URL that requests a link through a named endpoint. The link is an absolute URL, or starts with `/`. The host refuses it
+/// Returns the URL that requests a link through a named endpoint. A relative link must come from [`HttpResponse::link`]. The host refuses it
 /// unless it is at or below the endpoint's base URL.
 pub fn follow(endpoint: &str, link: &str) -> String {
     format!("endpoint://{endpoint}@{link}")
@@ -121,13 +126,19 @@ impl HttpResponse {
     /// Parses the body as JSON into `T`.
     ///
     /// # Errors
-    /// Fails fatally if the body is not valid JSON for `T`.
+    /// Fails if the body is not valid JSON for `T`. The error is fatal, unless the status is 408, 429 or 5xx.
     pub fn json<'a, T: Deserialize<'a>>(&'a self) -> Result<T, HandlerError> {
         let text = std::str::from_utf8(&self.body).ok();
         let document = text.filter(|text| serde_json::from_str::<&RawValue>(text).is_ok());
-        let document =
-            document.ok_or_else(|| HandlerError::fatal("the response body is not valid JSON"))?;
-        json::read(document, "the response body")
+        let read = document
+            .ok_or_else(|| HandlerError::fatal("the response body is not valid JSON"))
+            .and_then(|document| json::read(document, "the response body"));
+        read.map_err(|error| match self.status {
+            status @ (408 | 429 | 500..) => HandlerError::retry(format!(
+                "the endpoint responded with the status {status}, and without the expected JSON"
+            )),
+            _ => error,
+        })
     }
 }
 

@@ -74,6 +74,11 @@ impl Exec {
         self.with("binary", true)
     }
 
+    /// Lets the host run the command again if its outcome is unknown. Set it for a command that only reads.
+    pub fn repeatable(self) -> Exec {
+        self.with("repeatable", true)
+    }
+
     fn with(mut self, name: &'static str, value: impl Into<Value>) -> Exec {
         self.body.insert(name, value.into());
         self

@@ -216,6 +216,7 @@ async fn permissions(
         }
         if !args.no_finalizers {
             all.finalizers.grant_finalizers(&configurator, &watched);
+            all.finalizers.grant_ledger_cleanups(&configurator);
         }
         let permissions = match &configurator.service_account {
             Some(account) => all.accounts.entry(account.clone()).or_default(),
@@ -228,6 +229,7 @@ async fn permissions(
         permissions.grant_object_secrets(&configurator, &watched);
         permissions.grant_marks(&configurator, &watched);
         permissions.grant_cache(&configurator);
+        permissions.grant_default_containers(&configurator);
         permissions.grant_exec(&configurator, Some(&args.namespace));
         permissions.grant_watch(&configurator, &watched, !args.no_statuses);
         for (index, rule) in configurator.capabilities.kubernetes.iter().enumerate() {

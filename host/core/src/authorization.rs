@@ -185,6 +185,8 @@ fn authorize_as(
             all_or_identity(check_rules(&get).is_ok())
         }
         Operation::Http(request) => {
+            (request.headers)
+                .retain(|(name, _)| !name.eq_ignore_ascii_case(crate::effect::REPEATABLE));
             crate::endpoint::link::resolve(&mut request.url, &capabilities.endpoints)?;
             let call = EndpointCall::prepare(request, &capabilities.endpoints)
                 .map_err(AuthorizationError::Invalid)?;

@@ -267,7 +267,10 @@ mod tests {
     #[test]
     fn only_an_integer_that_a_server_would_round_is_inexact() {
         let exact = r#"[-9223372036854775808, 100000000000000000000, 0.12345678901234567890123, "9223372036854775809""#;
-        for (rest, expected) in [("]", None), (",9223372036854775809]", Some("9223372036854775809"))] {
+        for (rest, expected) in [
+            ("]", None),
+            (",9223372036854775809]", Some("9223372036854775809")),
+        ] {
             let document = Document::parse(format!("{exact}{rest}")).unwrap();
             assert_eq!(document.inexact_integer(), expected);
         }

@@ -61,6 +61,8 @@ pub struct Endpoint {
     pub client_certificate: Option<ObjectRef>,
     /// The rate at which the host may send requests.
     pub rate_limit: Option<RateLimit>,
+    /// Whether the server honors idempotency keys. `None` if the declaration does not say.
+    pub honors_keys: Option<bool>,
     /// The fields of an object that complete the endpoint. The endpoint of an [`EndpointCall`] is complete, and has none.
     pub from_object: Option<ObjectFields>,
     /// The choices of the object that has completed the endpoint.

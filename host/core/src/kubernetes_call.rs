@@ -175,6 +175,15 @@ impl KubernetesCall {
         url
     }
 
+    /// Returns the path and query of a log, for this container.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn container_url(&self, container: &str) -> String {
+        let mut url = self.url.clone();
+        path::append_query(&mut url, &[("container", container)]);
+        url
+    }
+
     /// Returns the path for reading the object.
     #[must_use]
     pub fn object_url(&self) -> String {

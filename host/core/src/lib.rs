@@ -30,6 +30,8 @@ pub mod configurator;
 pub mod content;
 pub mod desired;
 pub mod digest;
+#[doc(hidden)]
+pub mod effect;
 pub mod endpoint;
 #[doc(hidden)]
 pub mod evidence;

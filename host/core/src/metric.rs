@@ -81,7 +81,9 @@ pub fn extract(requests: &mut Vec<Request>, samples: &mut Vec<Sample>, limit: us
     });
 }
 
-pub(crate) fn report_of(request: &Request) -> Option<&ExtensionRequest> {
+#[doc(hidden)]
+#[must_use]
+pub fn report_of(request: &Request) -> Option<&ExtensionRequest> {
     match &request.operation {
         Operation::Extension(report) if report.extension == EXTENSION => Some(report),
         _ => None,

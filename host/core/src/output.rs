@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::desired::Content;
 use crate::desired::check::Defaults;
-use crate::document::Document;
 use crate::desired::writes::check_writes;
+use crate::document::Document;
 use crate::fault::{Fault, FaultKind};
 use crate::handler::{HandlerOutput, Outcome};
 use crate::layers;
@@ -181,7 +181,10 @@ fn check_requests(
             message: format!("request {:?}: {}", request.name, fault.message),
             ..fault
         })?;
-        if let Operation::Kubernetes(KubernetesRequest { body: Some(body), .. }) = &request.operation {
+        if let Operation::Kubernetes(KubernetesRequest {
+            body: Some(body), ..
+        }) = &request.operation
+        {
             check_integers(body, || format!("the request {}", quoted(&request.name)))?;
         }
     }

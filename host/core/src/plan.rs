@@ -16,7 +16,7 @@ use crate::field_manager;
 use crate::graph::order::{Node, Order, OrderError};
 
 use crate::parking::Server;
-use crate::request::{ExecuteStrategy, ObjectRef, OnError, Operation, Request, Requests};
+use crate::request::{ExecuteStrategy, ObjectRef, OnError, Operation, Request, Requests, SinkName};
 use crate::result::{RequestResult, ResultEntry};
 use crate::text::quoted;
 use crate::time::Timestamp;
@@ -634,6 +634,11 @@ pub fn record_successes(plan: &Plan, results: &[RequestResult], successes: &mut 
                 step.request.name.clone(),
                 (step.request.operation.clone(), result.clone()),
             );
+        } else if matches!(step.action, PlannedAction::Send(_))
+            && step.request.operation.sink() == SinkName::Http
+        {
+            // The server may now hold what this request has asked for, instead of the earlier one.
+            successes.remove(&step.request.name);
         }
     }
 }

@@ -308,6 +308,18 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
+    /// Works like [`lend`](Self::lend) for a run that waits for an outside server. Many more runs may do that.
+    #[doc(hidden)]
+    pub fn lend_while_waiting(&mut self, ticket: Ticket, now: Timestamp) -> Vec<Action<R>> {
+        self.running.lend_within(
+            ticket,
+            wait_queues::Lending::Waiting,
+            wait_queues::MAX_WAITING,
+            now,
+        );
+        self.finish_call(now)
+    }
+
     /// Requests a slot again for a run whose handler has returned. The run continues with [`Action::Continue`] as soon as a slot is free.
     pub fn reclaim(&mut self, ticket: Ticket, now: Timestamp) -> Vec<Action<R>> {
         match self.running.lent(ticket) {

@@ -38,6 +38,11 @@ pub fn member_of(request: &Request) -> Option<&str> {
     (read.extension == MEMBER_EXTENSION && read.verb == "get").then_some(read.target.as_str())
 }
 
+/// Returns whether an operation reads a member of the object's set.
+pub(crate) fn reads_member(operation: &Operation) -> bool {
+    matches!(operation, Operation::Extension(read) if read.extension == MEMBER_EXTENSION)
+}
+
 /// Returns whether a request is valid in `reads`.
 pub(crate) fn is_read(request: &Request) -> bool {
     let is_safe = matches!(&request.operation, Operation::Http(http) if matches!(http.method.as_str(), "GET" | "HEAD"));

@@ -46,9 +46,11 @@ mod failure;
 mod identity;
 mod input;
 mod leaf;
+mod links;
 mod names;
 mod origin;
 mod outcome;
+mod outside;
 mod pipeline;
 mod results;
 mod rounds;
@@ -183,6 +185,7 @@ pub struct Run {
     /// The origins of the members, by uid.
     origins: BTreeMap<String, RunOrigin>,
     reads: names::Reads,
+    outside: Box<outside::Outside>,
 }
 
 /// A value that the host attaches to a run.
@@ -241,6 +244,7 @@ impl Run {
             cause: RunCause::default(),
             origins: BTreeMap::new(),
             reads: names::Reads::default(),
+            outside: Box::default(),
         }
     }
 
@@ -396,7 +400,7 @@ impl Run {
         let results = self.results.iter().map(|(_, entry)| entry.size());
         let successes = self.successes.values().map(|(_, result)| result.size());
         let secrets = self.secrets.iter().map(|secret| secret.size() as u64);
-        let plan_size = std::iter::once(self.size_of_unready());
+        let plan_size = [self.size_of_unready(), self.size_of_other_phases()];
         results
             .chain(successes)
             .chain(secrets)
@@ -415,12 +419,15 @@ impl Run {
     }
 
     /// Continues after a [`Step::Pause`]. If the run was waiting for objects, it continues with the members of the set or the rest of the
-    /// plan. Otherwise it calls the handler again with the same input.
+    /// plan. Otherwise it calls the handler again with the same input, or repeats the look-up that preceded a lost write.
     pub fn resume(&mut self) -> Step {
         match (&self.set, self.unready_plan()) {
             (SetProgress::Reconciling(request, _), _) => Step::Reconcile(request.clone()),
             (_, Some(plan)) => Step::Execute(plan),
-            (_, None) => self.enter(),
+            (_, None) => {
+                self.look_again();
+                self.enter()
+            }
         }
     }
 
@@ -430,6 +437,7 @@ impl Run {
         mut result: Result<HandlerOutput, CallFault>,
         now: Timestamp,
     ) -> Step {
+        self.expire_reads(now);
         let is_suspended = result.as_ref().is_ok_and(crate::rounds::is_suspension);
         let rounds = self.rounds.take_if(|_| !is_suspended);
         if let Ok(HandlerOutput {

@@ -45,6 +45,19 @@ pub struct EndpointSpec {
     /// The rate at which each host may send requests. Further requests wait.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rate_limit: Option<rate_limit::EndpointRateLimitSpec>,
+    /// Whether the server honors the header `Idempotency-Key`. With `Ignored`, a POST or PATCH without a response waits for a person. By
+    /// default, the host sends it again and publishes an Event.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub idempotency_keys: Option<IdempotencyKeysSpec>,
+}
+
+/// What a server does with the header `Idempotency-Key`.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq)]
+pub enum IdempotencyKeysSpec {
+    /// The server executes each key once, and repeats its response.
+    Honored,
+    /// The server executes every request.
+    Ignored,
 }
 
 /// Paths of fields, such as `.spec.url`. A Secret with credentials must list the base URL in its annotation `configurator.dev/allowed-urls`.

@@ -56,6 +56,7 @@ pub use self::endpoint::login::{
 pub use self::endpoint::rate_limit::EndpointRateLimitSpec;
 pub use self::endpoint::{
     EndpointCaSpec, EndpointHeaderSpec, EndpointSecretSpec, EndpointSpec, FromObjectSpec,
+    IdempotencyKeysSpec,
 };
 pub use self::limits::{LimitsSpec, RetrySpec};
 use self::machine::{MachineSpec, any_object};

@@ -251,7 +251,13 @@ impl Sink for FaultySink {
             false => None,
         };
         let result = match self.script.next(scope) {
-            Some(Injection::Fault(fault)) => Err(fault),
+            Some(Injection::Fault(fault)) => {
+                // A scenario's fault replaces the request, unless it says that the outcome is unknown.
+                scope
+                    .exchange
+                    .set_left(Some(fault.kind == FaultKind::OutcomeUnknown));
+                Err(fault)
+            }
             Some(Injection::Response(InjectedResponse::Empty)) => {
                 let response = self.inner.execute(operation, scope).await;
                 response.map(|response| SinkResponse {

@@ -26,6 +26,8 @@ use super::{Scope, Sink, is_safe, misrouted};
 
 /// The timeout for one attempt, if the request sets none.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
+/// The time after which a connection counts as failed. Its request has then certainly not left the host.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(20);
 /// The maximum size of a response body, in bytes.
 const MAX_BODY: usize = 4 << 20;
 
@@ -85,6 +87,7 @@ impl HttpSink {
                 servers: options.servers,
                 idle_connections: options.idle_connections,
                 idle_timeout: options.idle_timeout,
+                customize: |builder| builder.connect_timeout(CONNECT_TIMEOUT),
                 ..ClientOptions::default()
             })
         };
@@ -141,6 +144,7 @@ impl HttpSink {
         call: Option<&EndpointCall>,
         scope: &Scope,
     ) -> Result<SinkResponse, Fault> {
+        scope.exchange.set_left(Some(false));
         let target = call.map_or(&request.url, |call| &call.url);
         let url = parse_url(target)?;
         let target_host = authority(&url);
@@ -171,7 +175,11 @@ impl HttpSink {
         if let Some(body) = &request.body {
             outgoing = outgoing.body(body.clone());
         }
+        scope.exchange.set_left(Some(true));
         let mut response = outgoing.send().await.map_err(|error| {
+            scope
+                .exchange
+                .set_left(Some(!error.is_builder() && !error.is_connect()));
             if error.is_builder() {
                 Fault {
                     kind: FaultKind::ResourceGeneric,
@@ -183,6 +191,7 @@ impl HttpSink {
         })?;
         let status = response.status().as_u16();
         if status == 407 && call.is_some() {
+            scope.exchange.set_left(Some(false));
             let message = format!(
                 "{target_host}: the proxy wants another login; correct the setting endpoint_proxies"
             );

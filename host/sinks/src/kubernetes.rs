@@ -2,6 +2,7 @@
 
 mod catalog;
 mod chunks;
+mod default_container;
 mod discovery;
 mod exec;
 mod list_items;
@@ -232,7 +233,7 @@ impl Sink for KubernetesSink {
         scope: &Scope,
     ) -> Result<SinkResponse, Fault> {
         if let Operation::Exec(request) = operation.operation() {
-            return Box::pin(self.exec(request, scope)).await;
+            return Box::pin(self.exec_in_any(request, scope)).await;
         }
         let Some(call) = operation.kubernetes() else {
             return Err(misrouted(operation, SinkName::Kubernetes));
@@ -253,7 +254,13 @@ impl Sink for KubernetesSink {
             service_account: scope.service_account.as_ref(),
             configurator: self.identifies_requests.then_some(&scope.configurator),
         };
-        tokio::time::timeout(timeout, sender.send_all())
+        let sending = async {
+            match call.log() {
+                Some(options) => Box::pin(sender.log(options, scope)).await,
+                None => sender.send_all().await,
+            }
+        };
+        tokio::time::timeout(timeout, sending)
             .await
             .unwrap_or_else(|_| {
                 let reason = format!("no response within {timeout:?}");

@@ -3,6 +3,8 @@
 pub mod cipher;
 pub mod configstore;
 pub mod credentials;
+#[doc(hidden)]
+pub mod exchange;
 pub mod extensions;
 #[cfg(feature = "http")]
 pub mod http;
@@ -93,6 +95,9 @@ pub struct Scope {
     pub cache: Option<configurator_core::run::Attachment>,
     /// The credentials for a request to a [named endpoint](AuthorizedOperation::endpoint). Only the HTTP sink itself receives them.
     pub credentials: Option<Arc<credentials::Credentials>>,
+    /// Receives what the host's own sinks know about an HTTP request. A sink that wraps another passes it on unchanged.
+    #[doc(hidden)]
+    pub exchange: exchange::Exchange,
 }
 
 // These traits are part of the released API. A scope only passes on its shared values, and has no invariant that a panic can break.
@@ -163,7 +168,7 @@ impl Sink for AbsentSink {
 
 /// Returns whether an HTTP method is safe, meaning that it changes nothing (RFC 9110, section 9.2.1).
 pub fn is_safe(method: &str) -> bool {
-    matches!(method, "GET" | "HEAD" | "OPTIONS" | "TRACE")
+    configurator_core::effect::is_safe(method)
 }
 
 /// Returns the fault for an operation that reached the wrong sink.

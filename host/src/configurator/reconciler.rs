@@ -21,6 +21,7 @@ pub(crate) mod preview;
 mod quotas;
 mod release;
 mod reload;
+mod remaining_cleanups;
 mod remaining_sets;
 mod replace;
 mod rollout;
@@ -280,10 +281,16 @@ impl Reconciler {
         // `kubectl replace` removes the finalizer.
         if let Some(kind) = self.finalized_kind() {
             self.guard(kind).await;
+        } else if let Some(running) = self
+            .worker
+            .as_ref()
+            .map(|worker| worker.configurator.clone())
+        {
+            self.guard_ledger(&running).await;
         }
         self.follow_terminating_namespaces();
         // A Configurator that is being deleted keeps running until its sets are gone, because the host deletes their members with their
-        // owners.
+        // owners. It also finishes the cleanups that are due.
         if resource.metadata.deletion_timestamp.is_some() && !self.is_blocked(resource).await {
             self.observed.generation = generation;
             self.loads.cancel();

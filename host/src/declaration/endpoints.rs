@@ -10,7 +10,9 @@ use configurator_core::request::ObjectRef;
 use http::{HeaderName, Uri};
 
 use super::{DeclarationError, invalid_field, namespace};
-use crate::resource::{EndpointCaSpec, EndpointHeaderSpec, EndpointSpec, SecretReference};
+use crate::resource::{
+    EndpointCaSpec, EndpointHeaderSpec, EndpointSpec, IdempotencyKeysSpec, SecretReference,
+};
 
 /// Validates the endpoints of the Configurator `owner`.
 pub(super) fn check(
@@ -65,6 +67,7 @@ fn endpoint(spec: &EndpointSpec, owner: &ObjectRef) -> Result<Endpoint, Declarat
             .as_ref()
             .map(super::rate_limit::check)
             .transpose()?,
+        honors_keys: (spec.idempotency_keys).map(|keys| keys == IdempotencyKeysSpec::Honored),
         from_object: None,
         choice: None,
         ca: spec.ca.as_ref().map(|spec| ca(spec, owner)).transpose()?,

@@ -417,6 +417,23 @@ impl Permissions {
              restrict it to that. To omit it, pass --no-finalizers.".to_owned());
     }
 
+    /// Grants what the host needs to finish the cleanups of a ledger before the Configurator goes. The host also works without it.
+    #[doc(hidden)]
+    pub fn grant_ledger_cleanups(&mut self, configurator: &Configurator) {
+        let deletion = &configurator.deletion;
+        if deletion.detection == DeletionDetection::Ledger && !deletion.phases.is_empty() {
+            let ApiResource { group, plural, .. } = resource::kind_of(&configurator.key);
+            let name = [&configurator.key.name];
+            self.grant(
+                &Scope::Everywhere,
+                &group,
+                &plural,
+                &name.map(String::as_str),
+                &["patch"],
+            );
+        }
+    }
+
     /// Grants what the host needs to tell whether a volume claim of a set waits for its first consumer. The host also works without it.
     pub fn grant_storage_classes(&mut self, configurator: &Configurator) {
         let mut resources = configurator

@@ -11,10 +11,11 @@ use std::sync::Arc;
 
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::backoff::{RetryPolicy, mix};
+use configurator_core::effect::{self, Repetition};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers;
 use configurator_core::plan::Failure;
-use configurator_core::request::{ObjectRef, Operation};
+use configurator_core::request::{ObjectRef, Operation, SinkName};
 use configurator_core::result::SinkResponse;
 use configurator_core::retry::{self, Attempts, Decision};
 use configurator_core::service_account::ServiceAccount;
@@ -25,10 +26,11 @@ use self::targets::{Target, Targets};
 use crate::clock::SharedClock;
 use crate::effects::endpoints::pacing::{Admission, Pacer, Sender};
 use crate::shards::RequiredShards;
+use crate::sinks::exchange::Exchange;
 use crate::sinks::response_budget::ResponseBudget;
 use crate::sinks::{Scope, Sinks};
 use crate::tasks::{TaskKind, Tasks};
-use crate::telemetry::events::{Publisher, RunPublisher, Subject};
+use crate::telemetry::events::{HostEvent, Publisher, RunPublisher, Subject};
 use crate::telemetry::metrics::Metrics;
 use crate::telemetry::redaction::Redactor;
 
@@ -332,19 +334,44 @@ impl DeclarativeRequests {
         };
         let mut scope = job.scope.clone();
         scope.reservation = reservation;
-        let Some(required_shards) = &job.required_shards else {
-            return Some(sink.execute(&job.operation, &scope).await);
+        let endpoint = job.operation.endpoint().map(|call| &*call.endpoint);
+        let repetition = Repetition::of(job.operation.operation(), endpoint);
+        let is_write =
+            job.operation.sink() == SinkName::Http && repetition != Some(Repetition::Free);
+        scope.exchange = Exchange::observed();
+        let response = match &job.required_shards {
+            None => sink.execute(&job.operation, &scope).await,
+            Some(required_shards) => {
+                let permit = required_shards.acquire()?;
+                let sending = async {
+                    permit.admit(&mut scope).await;
+                    if is_write {
+                        scope.timeout = job.scope.timeout;
+                    }
+                    sink.execute(&job.operation, &scope).await
+                };
+                tokio::select! {
+                    biased;
+                    () = permit.lost() => return None,
+                    response = sending => response,
+                    () = permit.overdue(), if is_write => return None,
+                }
+            }
         };
-        let permit = required_shards.acquire()?;
-        let sending = async {
-            permit.admit(&mut scope).await;
-            sink.execute(&job.operation, &scope).await
-        };
-        tokio::select! {
-            biased;
-            () = permit.lost() => None,
-            response = sending => Some(response),
+        if is_write
+            && repetition != Some(Repetition::Keyed)
+            && let Err(fault) = &response
+            && effect::is_lost(Err(fault), scope.exchange.facts().has_left)
+            && let Some(owner) = job.owner.clone()
+        {
+            let message = format!(
+                "the request {:?} ({}) has no definite response, and may have taken effect",
+                job.request_name, job.operation
+            );
+            let event = HostEvent::warning(owner, "OutcomeUnknown", message);
+            (self.inner.publisher).emit(job.redactor.pass(event).map(HostEvent::distinct));
         }
+        Some(response)
     }
 
     fn take_next(&self, name: &str) -> Option<DeclarativeJob> {

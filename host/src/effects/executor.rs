@@ -7,6 +7,7 @@ use std::pin::{Pin, pin};
 use std::sync::Arc;
 
 use configurator_core::authorization::AuthorizedOperation;
+use configurator_core::effect::{self, Findings, Repetition};
 use configurator_core::fault::Fault;
 use configurator_core::plan::{self, Plan, PlannedAction, PlannedStep};
 use configurator_core::request::{ObjectRef, OnError, Operation};
@@ -14,7 +15,9 @@ use configurator_core::result::{RequestResult, SinkResponse};
 use configurator_core::run::{Run, RunMember, UnreadyPlan};
 use configurator_guest::owner::owner_of;
 use futures::StreamExt;
+use parking_lot::Mutex;
 use serde::Deserialize;
+use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
 use self::declarative::{deleted_owner, may_refuse};
@@ -24,9 +27,11 @@ use crate::clock::SharedClock;
 use crate::effects::declarative::{DeclarativeRequests, status};
 use crate::effects::endpoints::pacing::Admission;
 use crate::effects::open_call::OpenCall;
+use crate::effects::slow_servers::{SlowServers, Turns};
 use crate::effects::suspect_requests::{self, SuspectRequests};
 use crate::shards::Permit;
 use crate::sinks::configstore::Companion;
+use crate::sinks::exchange::Exchange;
 use crate::sinks::response_budget::{ResponseReservation, RunResponses};
 use crate::sinks::{Scope, Sinks};
 use crate::telemetry::metrics::Metrics;
@@ -36,6 +41,7 @@ mod declarative;
 mod endpoints;
 mod exec;
 mod graph;
+mod outside;
 mod preview;
 mod warnings;
 
@@ -49,6 +55,10 @@ pub(crate) struct SendContext<'a> {
     pub(crate) run: &'a Run,
     /// The idempotency keys of the plan's HTTP requests.
     pub(crate) keys: &'a IdempotencyKeys,
+    /// The turns at slow servers that the plan holds.
+    pub(crate) turns: &'a Turns,
+    /// Receives what the requests show beyond their results.
+    pub(crate) findings: &'a Mutex<Findings>,
     /// Accounts for the memory of the responses.
     pub(crate) responses: &'a RunResponses,
     /// Redacts the secrets of the run.
@@ -90,6 +100,9 @@ pub struct Executor {
     cache: ReadCache,
     exec_slots: exec::ExecSlots,
     endpoints: Option<Arc<crate::effects::endpoints::EndpointSink>>,
+    slow_servers: SlowServers,
+    /// Signals that the Configurator's worker waits for its runs to end.
+    stop: CancellationToken,
 }
 
 /// The outcome of executing a plan.
@@ -142,6 +155,8 @@ impl Executor {
             cache: ReadCache::default(),
             exec_slots: exec::ExecSlots::default(),
             endpoints: None,
+            slow_servers: SlowServers::default(),
+            stop: CancellationToken::new(),
         }
     }
 
@@ -149,8 +164,19 @@ impl Executor {
     pub(crate) fn with_cache(&self, cache: ReadCache) -> Self {
         Self {
             cache,
+            slow_servers: SlowServers::default(),
+            stop: CancellationToken::new(),
             ..self.clone()
         }
+    }
+
+    /// Shortens the waits for slow servers, because the Configurator's worker ends.
+    pub(crate) fn stop(&self) {
+        self.stop.cancel();
+    }
+
+    pub(crate) const fn slow_servers(&self) -> &SlowServers {
+        &self.slow_servers
     }
 
     pub(crate) const fn cache(&self) -> &ReadCache {
@@ -304,6 +330,10 @@ impl Executor {
                     });
                 }
                 let mut scope = scope();
+                if let Operation::Http(_) = request.operation {
+                    scope.exchange = Exchange::observed();
+                    scope.exchange.set_left(Some(false));
+                }
                 let suspect_permit = match suspects {
                     Some(suspects) => suspects.acquire(index, sink, responses).await,
                     None => None,
@@ -314,13 +344,18 @@ impl Executor {
                     if let Some(permit) = permit
                         && request.operation.is_mutating()
                     {
+                        let timeout = scope.timeout;
                         permit.admit(&mut scope).await;
-                        if let Operation::Exec(_) = request.operation {
-                            // A timeout does not stop a command, so a shorter one would not protect the shard's next holder.
-                            scope.timeout = request.timeout;
+                        if matches!(request.operation, Operation::Exec(_))
+                            || Repetition::of_http_write(step).is_some()
+                        {
+                            // A timeout stops neither a command nor a server, so a shorter one would not protect the shard's next holder.
+                            scope.timeout = timeout;
                         }
                     }
+                    scope.exchange.set_left(None);
                     let response = self.sinks.get(sink).execute(operation, &scope).await?;
+                    scope.exchange.set_left(Some(true));
                     self.declarative.pacer().record(
                         operation,
                         &response,
@@ -338,9 +373,19 @@ impl Executor {
                             let mut command = Box::pin(self.exec_slots.run(exec, sending, future));
                             noting_waits(command.as_mut()).await
                         }
+                        Operation::Http(_) => {
+                            let mut exchange =
+                                Box::pin(self.exchange(step, operation, sending, future));
+                            noting_waits(exchange.as_mut()).await
+                        }
                         _ => noting_waits(future).await,
                     }
                 };
+                if let Operation::Http(_) = request.operation {
+                    Box::pin(self.review(step, (operation, &scope), &response, sending)).await;
+                }
+                let response = response
+                    .map_err(|fault| effect::retryable_if_repeatable(&request.operation, fault));
                 if let Err(fault) = &response {
                     span.record("fault", fault.kind.name());
                 }
@@ -410,7 +455,7 @@ fn owner<'a>(step: &PlannedStep, run: &'a Run) -> Option<&'a RunMember> {
 fn scope(step: &PlannedStep, run: &Run, keys: &IdempotencyKeys) -> Scope {
     Scope {
         idempotency_key: keys.get(&step.request.name).cloned().unwrap_or_default(),
-        timeout: step.request.timeout,
+        timeout: outside::timeout_of(step),
         ..scope_for(run, owner(step, run), &step.request.name)
     }
 }
@@ -434,6 +479,7 @@ pub(crate) fn scope_for(run: &Run, object: Option<&RunMember>, request_name: &st
         warnings: crate::sinks::warnings::WarningHandler::default(),
         cache: None,
         credentials: None,
+        exchange: Exchange::default(),
         reservation: ResponseReservation::default(),
     }
 }

@@ -1,55 +1,50 @@
-//! Idempotency keys, which make each mutating HTTP request take effect once.
+//! The records that make each HTTP write take effect once.
 //!
-//! The `Idempotency-Key` of a request identifies its effect. It is a MAC over the Configurator, the object, the cause of the run, the entry
-//! (the handler invocation), and the request's name, method, URL and body. The host stores the cause of a run before it sends the first
-//! such request, and replaces the cause when the [trigger](configurator_core::trigger) changes. It also stores the request in sealed
-//! (encrypted) form, and resends it unchanged until a response arrives. The cause and the request are in the config store:
+//! The `Idempotency-Key` of a request is a MAC over the Configurator, the object, the cause of the run, the entry (the handler invocation),
+//! the request's name, method, URL and body, and the number of other requests that the name has had. The host stores the cause of a run
+//! before it sends the first such request, and replaces the cause when the [trigger](configurator_core::trigger) changes.
 //!
 //! ```text
 //! effects/{uid of the configurator}/{uid of the object}/{scope}/cause      {"object", "trigger", "scheduledAt", "cause"}
-//! effects/{uid of the configurator}/{uid of the object}/{scope}/{entry}    a request that has no response yet
+//! effects/{uid of the configurator}/{uid of the object}/{scope}/{entry}    a sealed (encrypted) request that has no response yet
+//! effects/{uid of the configurator}/{uid of the object}/{scope}/{name}.last  the last write of a name, which 0.3.0 ignores
 //! effects/{uid of the configurator}/{uid of the object}/{scope}/random     the key of an unfinished run's fresh numbers
 //! ```
 
 mod restore;
 mod run_keys;
+mod writes;
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use configurator_core::configurator::Configurator;
 use configurator_core::digest::digest_of;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::Write;
-use configurator_core::plan::{Plan, PlannedAction, PlannedStep};
-use configurator_core::request::{HttpRequest, ObjectRef, Operation};
+use configurator_core::request::ObjectRef;
 use configurator_core::restore::Identity;
-use configurator_core::result::RequestResult;
 use configurator_core::run::{Run, RunMember};
 use configurator_core::time::Timestamp;
 use configurator_core::trigger::Trigger;
-use configurator_guest::module::Module;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use self::run_keys::{ChosenKey, StoredKey};
+pub(crate) use self::writes::KeyedPlan;
+use self::writes::WriteRecord;
 use crate::clock::SharedClock;
-use crate::effects::executor::IdempotencyKeys;
 use crate::records::identity::Origins;
 use crate::records::part::Part;
 use crate::records::seal::{HostKey, StateKey};
 use crate::sinks::cipher::Cipher;
 use crate::sinks::configstore::{ConfigStore, Fence, segments_below};
-use crate::sinks::is_safe;
 
 /// The prefix of causes and requests in the config store.
 pub(crate) const EFFECTS: &str = "effects/";
 /// The last segment of the key of a cause.
 const CAUSE: &str = "cause";
-/// The header that carries the key.
-const HEADER: &str = "idempotency-key";
-/// The largest request that the host stores, in bytes before sealing. For a larger request, the host calls the handler again.
-const MAX_STORED: usize = 512 << 10;
 /// The number of objects in a batch whose causes the host reads concurrently.
 const CONCURRENT_READS: usize = 16;
 
@@ -63,13 +58,19 @@ pub(crate) struct Effects {
     is_enabled: bool,
     clock: SharedClock,
     memories: Part<Option<Box<ObjectMemory>>>,
+    pub(crate) retry: LatestRetry,
 }
+
+/// The time at which a person last retried the Configurator.
+pub(crate) type LatestRetry = Arc<Mutex<Option<Timestamp>>>;
 
 /// The facts about an object's effects that the config store lacks.
 #[derive(Default)]
 pub(crate) struct ObjectMemory {
-    /// The store keys of requests that got a response but that the host could not remove yet.
-    completed: BTreeSet<String>,
+    /// The entries that the host could not store yet, by their keys. `None` removes an entry.
+    unwritten: BTreeMap<String, Option<String>>,
+    /// The time at which a person last resumed the object's machine.
+    resumed_at: Option<Timestamp>,
     /// The stored run key that this worker uses.
     run_key: Option<StoredKey>,
 }
@@ -83,31 +84,24 @@ pub(crate) struct RunEffects {
     pub(crate) run_key: Option<ChosenKey>,
 }
 
+#[derive(Default)]
 struct ObjectEffects {
     /// The prefix of the object's requests in the config store.
     prefix: String,
     cause: String,
-    /// The sealed requests that have no response yet, by their keys in the config store.
-    pending: BTreeMap<String, String>,
+    /// The entries below the prefix, except the cause.
+    entries: BTreeMap<String, String>,
 }
 
-/// The keys of a plan's HTTP requests.
-#[derive(Debug, Default)]
-pub(crate) struct KeyedPlan {
-    /// The plan with stored requests substituted for the requests that the host resends. `None` if the plan is unchanged.
-    pub(crate) plan: Option<Plan>,
-    /// The `Idempotency-Key` of each request that has one, by name.
-    pub(crate) keys: IdempotencyKeys,
-    /// The requests that are stored, by name.
-    stored: BTreeMap<String, StoredRequest>,
-}
-
-#[derive(Debug)]
-struct StoredRequest {
-    uid: String,
-    key: String,
-    /// True if an earlier attempt may have sent the request.
-    is_resent: bool,
+impl ObjectEffects {
+    /// Changes or removes an entry. Returns the write for the store, unless nothing changes.
+    fn set(&mut self, key: &str, text: Option<String>) -> Option<Write> {
+        let before = match &text {
+            Some(text) => self.entries.insert(key.to_owned(), text.clone()),
+            None => self.entries.remove(key),
+        };
+        (before != text).then(|| write_of(key.to_owned(), text))
+    }
 }
 
 #[derive(Serialize, Deserialize)]
@@ -151,120 +145,20 @@ impl Effects {
                     .is_some_and(|schedule| schedule.catch_up),
             clock,
             memories,
+            retry: LatestRetry::default(),
         }
     }
 
-    /// Assigns idempotency keys to the HTTP requests of a plan. Before it returns, it stores their cause and each request, so that the host
-    /// can resend the request unchanged until a response arrives. Does nothing for a plan without such requests.
-    ///
-    /// # Errors
-    /// Fails if a store is unavailable. The caller must then send nothing.
-    pub(crate) async fn assign_keys(
-        &self,
-        plan: &Plan,
-        run: &Run,
-        module: &Module,
-        known: &mut RunEffects,
-        fences: &[Fence],
-    ) -> Result<KeyedPlan, Fault> {
-        let mut keyed = KeyedPlan::default();
-        let requests: Vec<(usize, &PlannedStep, &HttpRequest)> = keyed_requests(plan).collect();
-        if requests.is_empty() {
-            return Ok(keyed);
+    /// Records that a person has resumed an object's machine, which counts as a retry.
+    pub(crate) fn note_resume(&self, uid: &str) {
+        if self.is_enabled {
+            self.remember(uid, |memory| memory.resumed_at = Some(self.clock.now()));
         }
-        let state_key = self.key.get().await?;
-        let cipher = cipher_of(state_key);
-        let members = requests
-            .iter()
-            .flat_map(|(_, step, _)| members_of(step, run));
-        let module = module.digest().hex();
-        let mut writes = self
-            .load_missing(run, members, module.as_bytes(), known, fences)
-            .await?;
-        writes.extend(self.store_run_key(run, &cipher, known)?);
-        for (index, step, request) in requests {
-            let members = members_of(step, run);
-            let cause = known.cause_of(members, &self.origins);
-            let owner = members.first().map(|owner| owner.uid.as_str());
-            let Some((uid, object)) =
-                owner.and_then(|uid| Some((uid, known.objects.get_mut(uid)?)))
-            else {
-                continue;
-            };
-            let name = &step.request.name;
-            let key = format!("{}{}", object.prefix, entry_of(run, name));
-            let (current, origin) = (self.origins.current(uid), self.origins.of(uid));
-            let first_key = key.replacen(&prefix_of(&current), &prefix_of(&origin), 1);
-            let purpose = format!("{first_key} {cause}");
-            let pending = object.pending.get(&key);
-            let earlier = pending.and_then(|sealed| open(&cipher, &purpose, sealed));
-            let is_resent = earlier.is_some();
-            let sent = match earlier {
-                Some(earlier) => {
-                    let stored_request = with_current_headers(request, earlier);
-                    let plan = keyed.plan.get_or_insert_with(|| plan.clone());
-                    if let Some(step) = plan.steps.get_mut(index) {
-                        *step = run.with_operation(step, Operation::Http(stored_request.clone()));
-                    }
-                    stored_request
-                }
-                None => {
-                    let request = without_headers(request);
-                    if !step.request.is_declarative
-                        && let Some(sealed) = seal(&cipher, &purpose, &request)?
-                    {
-                        writes.push(Write::Put(key.clone(), sealed.clone()));
-                        object.pending.insert(key.clone(), sealed);
-                    }
-                    request
-                }
-            };
-            let body = sent.body.as_deref().unwrap_or_default();
-            let parts = ["idempotency-key", &purpose, &sent.method, &sent.url];
-            let parts: Vec<&[u8]> = parts.map(str::as_bytes).into_iter().chain([body]).collect();
-            keyed.keys.insert(name.clone(), state_key.seal(&parts));
-            let stored = StoredRequest {
-                uid: uid.to_owned(),
-                key,
-                is_resent,
-            };
-            keyed.stored.insert(name.clone(), stored);
-        }
-        self.write(writes, known, fences).await?;
-        Ok(keyed)
     }
 
-    /// Removes the stored requests that got a response. A later request with the same name then counts as a new effect. If the store write
-    /// fails, the next write for the object removes them. After a crash before that write, the host resends such a request with the same key.
-    pub(crate) async fn remove_answered(
-        &self,
-        keyed: &KeyedPlan,
-        results: &[RequestResult],
-        known: &mut RunEffects,
-        fences: &[Fence],
-    ) {
-        let mut has_completed = false;
-        for result in results {
-            let Some(stored) = keyed.stored.get(&result.request_name) else {
-                continue;
-            };
-            let is_pending = match result.error.as_ref().map(|fault| fault.kind) {
-                Some(FaultKind::HttpUnavailable) => true,
-                Some(FaultKind::NotSent) => stored.is_resent,
-                _ => false,
-            };
-            let pending = known.pending(&stored.uid);
-            if !is_pending && pending.is_some_and(|requests| requests.remove(&stored.key).is_some())
-            {
-                has_completed = true;
-                self.remember(&stored.uid, |memory| {
-                    memory.completed.insert(stored.key.clone())
-                });
-            }
-        }
-        if has_completed && let Err(fault) = self.write(Vec::new(), known, fences).await {
-            tracing::warn!(target: "configurator_host::idempotency", %fault, "completed HTTP requests could not be removed from the config store; the host retries when it stores the next requests");
-        }
+    fn retried_at(&self, uid: &str) -> Option<Timestamp> {
+        let resumed_at = self.recall(uid, |memory| memory.resumed_at).flatten();
+        resumed_at.max(*self.retry.lock())
     }
 
     /// Removes all stored data about an object.
@@ -360,11 +254,9 @@ impl Effects {
         let uid = member.uid.clone();
         let prefix = format!("{}{uid}/{}/", self.prefix, trigger.scope);
         self.store.stamp(&prefix, fences).await?;
-        let mut pending: BTreeMap<String, String> =
-            self.store.scan(&prefix).await?.into_iter().collect();
-        pending.retain(|key, _| !self.is_completed(&uid, key));
+        let mut entries = self.scan(&uid, &prefix).await?;
         let cause_key = format!("{prefix}{CAUSE}");
-        let record = pending.remove(&cause_key);
+        let record = entries.remove(&cause_key);
         let mut record: Option<CauseRecord> =
             record.and_then(|record| serde_json::from_str(&record).ok());
         let mut writes = Vec::new();
@@ -381,7 +273,7 @@ impl Effects {
             let effects = ObjectEffects {
                 prefix,
                 cause: record.cause.clone(),
-                pending,
+                entries,
             };
             return Ok((uid, effects, writes));
         }
@@ -397,52 +289,85 @@ impl Effects {
             restored: None,
         };
         let text = serde_json::to_string(&record).map_err(|error| store_fault(&error))?;
-        let writes = vec![
-            Write::DeletePrefix(prefix.clone()),
-            Write::Put(cause_key, text),
-        ];
+        let record_at = |key: &String, text: &String| WriteRecord::at(key, text);
+        let holds_back = |key: &String, text: &String| {
+            record_at(key, text).is_some_and(|record| record.holds_back())
+        };
+        // The store may apply only some of the writes, so none may remove a record that holds a write back.
+        let mut writes = match entries.iter().any(|(key, text)| holds_back(key, text)) {
+            true => Vec::from_iter(
+                (entries.iter())
+                    .filter(|(key, text)| !holds_back(key, text))
+                    .map(|(key, _)| Write::Delete(key.clone())),
+            ),
+            false => vec![Write::DeletePrefix(prefix.clone())],
+        };
+        writes.push(Write::Put(cause_key, text));
+        // This run still warns about the other unknown outcomes.
+        entries.retain(|key, text| record_at(key, text).is_some_and(|record| record.is_open()));
         let effects = ObjectEffects {
             prefix,
             cause,
-            pending: BTreeMap::new(),
+            entries,
         };
         Ok((uid, effects, writes))
     }
 
-    /// Applies the writes, and removes the completed requests of the run's objects in the same call. The fences cover no other object.
+    /// Returns the entries below a prefix of an object, as if the store had taken all writes.
+    async fn scan(&self, uid: &str, prefix: &str) -> Result<BTreeMap<String, String>, Fault> {
+        let mut entries = BTreeMap::from_iter(self.store.scan(prefix).await?);
+        self.recall(uid, |memory| {
+            for (key, text) in memory
+                .unwritten
+                .iter()
+                .filter(|(key, _)| key.starts_with(prefix))
+            {
+                match text {
+                    Some(text) => entries.insert(key.clone(), text.clone()),
+                    None => entries.remove(key),
+                };
+            }
+        });
+        Ok(entries)
+    }
+
+    /// Applies the writes, and the unwritten entries of the run's objects in the same call. The fences cover no other object.
     async fn write(
         &self,
         mut writes: Vec<Write>,
         known: &RunEffects,
         fences: &[Fence],
     ) -> Result<(), Fault> {
-        let mut completed = Vec::new();
-        for uid in known.objects.keys() {
-            self.remember(uid, |memory| {
-                completed.extend((memory.completed.iter()).map(|key| (uid.clone(), key.clone())));
-            });
-        }
-        let puts: HashSet<&String> = writes.iter().filter_map(put_key).collect();
-        let deletes = completed.iter().filter(|(_, key)| !puts.contains(key));
-        let deletes = Vec::from_iter(deletes.map(|(_, key)| Write::Delete(key.clone())));
-        writes.splice(0..0, deletes);
+        let unwritten = known
+            .objects
+            .keys()
+            .filter_map(|uid| Some((uid, self.recall(uid, |memory| memory.unwritten.clone())?)));
+        let unwritten = Vec::from_iter(unwritten);
+        let is_replaced = |key: &String| {
+            writes.iter().any(|write| match write {
+                Write::Put(other, _) | Write::Delete(other) => other == key,
+                Write::DeletePrefix(prefix) => key.starts_with(prefix),
+            })
+        };
+        let earlier = unwritten
+            .iter()
+            .flat_map(|(_, entries)| entries)
+            .filter(|(key, _)| !is_replaced(key));
+        let earlier =
+            Vec::from_iter(earlier.map(|(key, text)| write_of(key.clone(), text.clone())));
+        writes.splice(0..0, earlier);
         if writes.is_empty() {
             return Ok(());
         }
         self.store.write(writes, fences).await?;
-        self.record_removed(&completed);
-        Ok(())
-    }
-
-    /// Records that the store no longer has these completed records. Each is the uid of an object, and a store key.
-    fn record_removed(&self, removed: &[(String, String)]) {
-        for (uid, key) in removed {
-            self.remember(uid, |memory| memory.completed.remove(key));
+        for (uid, written) in unwritten {
+            self.remember(uid, |memory| {
+                memory
+                    .unwritten
+                    .retain(|key, text| written.get(key) != Some(text))
+            });
         }
-    }
-
-    fn is_completed(&self, uid: &str, key: &str) -> bool {
-        self.recall(uid, |memory| memory.completed.contains(key)) == Some(true)
+        Ok(())
     }
 
     /// Reads the memory of an object that has one, or changes it without emptying it.
@@ -454,17 +379,17 @@ impl Effects {
     fn remember<R>(&self, uid: &str, change: impl FnOnce(&mut ObjectMemory) -> R) -> Option<R> {
         self.memories.update(uid, |memory| {
             let result = change(memory.get_or_insert_default());
-            memory.take_if(|memory| memory.completed.is_empty() && memory.run_key.is_none());
+            memory.take_if(|memory| {
+                memory.unwritten.is_empty()
+                    && memory.run_key.is_none()
+                    && memory.resumed_at.is_none()
+            });
             result
         })
     }
 }
 
 impl RunEffects {
-    fn pending(&mut self, uid: &str) -> Option<&mut BTreeMap<String, String>> {
-        Some(&mut self.objects.get_mut(uid)?.pending)
-    }
-
     /// Returns the combined cause of a request for these objects. It changes when the cause of any object changes.
     fn cause_of(&self, members: &[RunMember], origins: &Origins) -> String {
         let causes = members.iter().filter_map(|member| {
@@ -484,81 +409,14 @@ fn prefix_of(Identity { configurator, uid }: &Identity) -> String {
     format!("{EFFECTS}{configurator}/{uid}/")
 }
 
-/// Returns the requests of a plan that need a key: mutating requests for which the handler set no key.
-fn keyed_requests(plan: &Plan) -> impl Iterator<Item = (usize, &PlannedStep, &HttpRequest)> {
-    plan.steps.iter().enumerate().filter_map(|(index, step)| {
-        let (PlannedAction::Send(_), Operation::Http(request)) =
-            (&step.action, &step.request.operation)
-        else {
-            return None;
-        };
-        let has_key = request
-            .headers
-            .iter()
-            .any(|(name, _)| name.eq_ignore_ascii_case(HEADER));
-        (!has_key && !is_safe(&request.method)).then_some((index, step, request))
-    })
-}
-
-/// Returns the key segment that identifies a request in the run's current entry.
-fn entry_of(run: &Run, request: &str) -> String {
-    let entry = run.entry_id();
-    let number = entry.number.to_string();
-    digest_of([entry.phase, &number, request].map(str::as_bytes))
-}
-
-/// Returns the objects on whose behalf the host sends a request.
-fn members_of<'r>(step: &PlannedStep, run: &'r Run) -> &'r [RunMember] {
-    let members = run.members();
-    match &step.request.of {
-        Some(object) => members
-            .iter()
-            .find(|member| member.key == *object)
-            .map_or(&[], std::slice::from_ref),
-        None => members,
-    }
-}
-
-/// Returns the stable part of a request. Omits the headers, because they may hold a credential that expires.
-fn without_headers(request: &HttpRequest) -> HttpRequest {
-    HttpRequest {
-        headers: Vec::new(),
-        ..request.clone()
-    }
-}
-
-/// Returns the stored request with the headers of the request that the handler just returned.
-fn with_current_headers(request: &HttpRequest, earlier: HttpRequest) -> HttpRequest {
-    let mut headers = request.headers.clone();
-    headers.retain(|(name, _)| !name.eq_ignore_ascii_case("content-length"));
-    HttpRequest { headers, ..earlier }
-}
-
 fn cipher_of(state_key: &StateKey) -> Cipher {
     state_key.cipher(b"http requests")
 }
 
-/// Seals a request. Returns `None` if it is too large to store.
-fn seal(cipher: &Cipher, purpose: &str, request: &HttpRequest) -> Result<Option<String>, Fault> {
-    let text = serde_json::to_vec(request).map_err(|error| store_fault(&error))?;
-    if text.len() > MAX_STORED {
-        return Ok(None);
-    }
-    let sealed = cipher
-        .seal(purpose, &text)
-        .map_err(|error| store_fault(&error))?;
-    Ok(Some(sealed))
-}
-
-/// Opens a sealed request. Returns `None` if it was sealed for another cause or with another key.
-fn open(cipher: &Cipher, purpose: &str, sealed: &str) -> Option<HttpRequest> {
-    serde_json::from_slice(&cipher.open(purpose, sealed)?).ok()
-}
-
-fn put_key(write: &Write) -> Option<&String> {
-    match write {
-        Write::Put(key, _) => Some(key),
-        Write::Delete(_) | Write::DeletePrefix(_) => None,
+fn write_of(key: String, text: Option<String>) -> Write {
+    match text {
+        Some(text) => Write::Put(key, text),
+        None => Write::Delete(key),
     }
 }
 

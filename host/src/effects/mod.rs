@@ -9,4 +9,5 @@ pub(crate) mod idempotency;
 pub(crate) mod open_call;
 pub mod parking;
 pub(crate) mod readiness;
+pub(crate) mod slow_servers;
 pub mod suspect_requests;

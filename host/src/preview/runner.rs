@@ -370,12 +370,14 @@ impl<'a> Runner<'a> {
         }
         let mut fields = diff(Some(&before), Some(&after));
         // Only the schema tells whether a null stays, and a server stores `3.0` as `3`.
-        fields.retain(|field| match [&field.before, &field.after].map(Option::as_ref) {
-            [Some(Value::Number(before)), Some(Value::Number(after))] if after.is_f64() => {
-                before.as_f64() != after.as_f64()
-            }
-            values => !values.into_iter().flatten().all(Value::is_null),
-        });
+        fields.retain(
+            |field| match [&field.before, &field.after].map(Option::as_ref) {
+                [Some(Value::Number(before)), Some(Value::Number(after))] if after.is_f64() => {
+                    before.as_f64() != after.as_f64()
+                }
+                values => !values.into_iter().flatten().all(Value::is_null),
+            },
+        );
         if !fields.is_empty() {
             let object = format!("the status of {}", owner.key());
             let recording = async {

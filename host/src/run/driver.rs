@@ -8,14 +8,15 @@ mod context;
 mod held_log;
 mod publishing;
 mod released;
+mod requests;
 mod secrets;
 
 use std::pin::pin;
 use std::sync::Arc;
 
-use configurator_core::fault::{Fault, FaultKind, Reaction};
+use configurator_core::fault::Fault;
 use configurator_core::plan::{Failure, Plan, PlannedAction, PlannedStep};
-use configurator_core::request::{KubernetesVerb, ObjectRef, Operation};
+use configurator_core::request::ObjectRef;
 use configurator_core::result::RequestResult;
 use configurator_core::retry::Attempts;
 use configurator_core::run::{
@@ -24,17 +25,16 @@ use configurator_core::run::{
 };
 use configurator_core::time::Timestamp;
 use configurator_guest::module::Module;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::mpsc;
 use tracing::Instrument as _;
 
 pub use self::context::RunContext;
-use super::sending::{self, Sending};
+use super::interruption::Interruption;
+use super::sending::Sending;
 use super::slots::SlotUser;
 use super::steps::{Next, Performer, no_sets_failure, run_steps};
-use crate::effects::call_mode::CallMode;
 use crate::effects::endpoints::pacing::Admission;
-use crate::effects::executor::{GraphPlan, ReadyConditions, SendContext};
-use crate::effects::idempotency::{KeyedPlan, RunEffects};
+use crate::effects::idempotency::RunEffects;
 use crate::effects::open_call::OpenCall;
 use crate::machine::awaited::AwaitedObject;
 use crate::machine::handler_status::HandlerStatus;
@@ -77,6 +77,7 @@ pub(crate) struct LeafContext {
     pub(crate) set: Option<SetClaim>,
     /// True if the object is being deleted.
     pub(crate) is_being_deleted: bool,
+    pub(crate) interruption: Arc<Interruption>,
 }
 
 /// Takes a run through its phases until it ends or pauses.
@@ -214,113 +215,6 @@ impl Driver {
         }
     }
 
-    async fn execute(&mut self, plan: &Plan) -> Step {
-        let context = self.context.clone();
-        let ready_when = match ReadyConditions::of(plan) {
-            Ok(ready_when) => ready_when,
-            Err(fault) => return self.run.refuse_output(fault),
-        };
-        if context.cache.has_absences(&self.run)
-            && plan.steps.iter().any(deletes_object)
-            && let Err(fault) = Box::pin(context.cache.confirm_absences(&self.run)).await
-        {
-            let reaction = fault.kind.reaction();
-            return self.run.on_host_failure(host_failure(fault, reaction));
-        }
-        if self.run.is_once(plan)
-            && let Err(failure) = Box::pin(context.executor.check_endpoints(
-                plan,
-                &self.run,
-                &self.admission,
-            ))
-            .await
-        {
-            return self.run.on_host_failure(failure);
-        }
-        self.needs_mark |= plan.steps.iter().any(PlannedStep::is_effect);
-        let prepared = match self.track_for_deletion(plan).await {
-            Ok(()) => self.assign_keys(plan).await,
-            Err(fault) => Err(fault),
-        };
-        let keyed = match prepared {
-            Ok(keyed) => keyed,
-            Err(fault) => {
-                let reaction = fault.kind.reaction();
-                return self.run.on_host_failure(host_failure(fault, reaction));
-            }
-        };
-        if !keyed.keys.is_empty() {
-            self.mark().await;
-        }
-        if self.run.is_once(plan)
-            && let Err(failure) = self
-                .request_send_permission(keyed.plan.as_ref().unwrap_or(plan), &keyed.keys)
-                .await
-        {
-            return Step::Finish(self.run.restart(failure));
-        }
-        let plan = keyed.plan.as_ref().unwrap_or(plan);
-        let permit = self.permit.as_deref();
-        let sending = SendContext {
-            run: &self.run,
-            keys: &keyed.keys,
-            responses: &self.responses,
-            redactor: &self.redactor,
-            permit,
-            suspects: self.slot.is_suspect().then_some(&context.suspects),
-            yields: matches!(context.call_mode, CallMode::Parallel),
-            open_call: Some(&self.open_call),
-            admission: Some(&self.admission),
-            is_deleting_machine: self
-                .machine
-                .as_ref()
-                .is_some_and(|leaf| leaf.is_being_deleted),
-        };
-        let executing = async {
-            match &plan.order {
-                None => context.executor.execute(plan, sending).await,
-                Some(order) => {
-                    let graph = GraphPlan {
-                        plan,
-                        order,
-                        ready_when: &ready_when,
-                    };
-                    Box::pin(context.executor.execute_graph(graph, sending)).await
-                }
-            }
-        };
-        let mut executed = self.slot.send(pin!(executing), self.responses.slow()).await;
-        let fences = Permit::fences_of(permit);
-        context
-            .effects
-            .remove_answered(&keyed, &executed.results, &mut self.effects, fences)
-            .await;
-        let sources = Source::of_exchange(
-            plan.steps.iter().map(|step| &step.request),
-            &executed.results,
-        );
-        self.learn(sources).await;
-        self.redactor.errors(&mut executed.results);
-
-        self.own_writes.extend(executed.own_writes);
-        self.has_written |= executed.has_written;
-        if let Some(unready) = executed.unready {
-            return self.pause_until_ready(plan, *unready, &executed.sent, &executed.results);
-        }
-        self.holds_readiness |= plan
-            .steps
-            .iter()
-            .zip(&executed.results)
-            .any(|(step, result)| step.request.bootstrap_dep && result.error.is_some());
-        context
-            .observer
-            .after_requests(&self.run, self.run.phase(), plan, &executed.results);
-        if let Some(recording) = &mut self.recording {
-            recording.results(&executed.results);
-        }
-        self.run.on_results(executed.results, context.clock.now())
-    }
-
     /// Pauses the run because some requests wait for objects. Reports the `sent` requests to the observer.
     fn pause_until_ready(
         &mut self,
@@ -365,24 +259,6 @@ impl Driver {
         self.run.has_empty_set()
             && !self.run.configurator().deletion.is_handled()
             && has_inventory() != Some(true)
-    }
-
-    /// Assigns idempotency keys to HTTP requests before the host sends them, so that each takes effect once.
-    async fn assign_keys(&mut self, plan: &Plan) -> Result<KeyedPlan, Fault> {
-        self.run_key().await?;
-        let Self {
-            context,
-            run,
-            effects: run_effects,
-            permit,
-            ..
-        } = self;
-        let fences = Permit::fences_of(permit.as_deref());
-        let module = context.rollout.module_for(run.module());
-        context
-            .effects
-            .assign_keys(plan, run, &module, run_effects, fences)
-            .await
     }
 
     /// Ensures, before the first side effect, that the host will notice a deletion of these objects.
@@ -446,35 +322,6 @@ impl Driver {
         }
     }
 
-    /// Notifies the machine of at-most-once requests, and waits for its permission to send them.
-    async fn request_send_permission(
-        &mut self,
-        plan: &Plan,
-        keys: &crate::effects::executor::IdempotencyKeys,
-    ) -> Result<(), Failure> {
-        let (grant, permission) = oneshot::channel();
-        if let Some((machine, token)) = self.machine.as_ref().zip(self.run.token()) {
-            let requests = sending::describe(plan, keys, &self.redactor);
-            // If the receiver is gone, the wait for the reply below fails too.
-            let _ = machine
-                .gate
-                .send(Sending {
-                    token,
-                    requests,
-                    grant,
-                })
-                .await;
-            if permission.await.is_err() {
-                let message =
-                    "not sent, because the host could not record the attempt in the state";
-                let fault = Fault::new(FaultKind::NotSent, message);
-                return Err(host_failure(fault, Reaction::Restart));
-            }
-        }
-        self.run.mark_sending();
-        Ok(())
-    }
-
     /// Waits until the shard permit allows writes.
     async fn wait_for_permit(&self) {
         if let Some(permit) = &self.permit {
@@ -523,7 +370,9 @@ impl Driver {
         }
         if end.has_done_its_work(self.run.has_phases_left()) {
             let fences = Permit::fences_of(self.permit.as_deref());
-            self.context.effects.remove_run_key(&self.run, fences).await;
+            let effects = &self.context.effects;
+            Box::pin(effects.end_guards(&self.run, &mut self.effects, fences)).await;
+            effects.remove_run_key(&self.run, fences).await;
         }
         let outcome = end.name();
         let key = &self.run.configurator().key;
@@ -658,8 +507,4 @@ impl Performer for Driver {
     async fn finish(&mut self, finish: Finish) -> RunEnd {
         RunEnd::Finished(self.publish_results(finish).await)
     }
-}
-
-fn deletes_object(step: &PlannedStep) -> bool {
-    matches!(&step.request.operation, Operation::Kubernetes(request) if request.verb == KubernetesVerb::Delete)
 }

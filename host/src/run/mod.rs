@@ -2,6 +2,7 @@
 
 pub mod driver;
 mod inspection;
+mod interruption;
 mod managed_versions;
 mod marking;
 pub(crate) mod object_records;

@@ -1,4 +1,4 @@
-//! Concurrency slots of runs. A run lends its slot to other runs during a long call or while it reads a large response.
+//! Concurrency slots of runs. A run lends its slot to other runs during a long call, a slow HTTP request, or a large response.
 //!
 //! A *turn* is one period in which the host executes a machine's actions, until the machine has to wait or is done. An *entry* is one
 //! invocation of a handler by a machine, including all attempts.
@@ -34,6 +34,8 @@ struct State {
     active: usize,
     /// Users that do not need the slot now, because their handler is computing or they are reading a large response.
     lenders: usize,
+    /// True if the latest lender waits for an outside server.
+    is_waiting: bool,
     slot: SlotState,
 }
 
@@ -59,6 +61,8 @@ pub(crate) type SlotMailbox = Mailbox<SlotEvent>;
 pub(crate) enum SlotEvent {
     /// Other runs may use the slot.
     Lent(Ticket),
+    /// Other runs may use the slot, while this one waits for an outside server.
+    Waiting(Ticket),
     /// The run needs a slot again. It continues when the worker uses or drops the sender.
     Reclaimed(Ticket, oneshot::Sender<()>),
     /// The run has continued, whether or not a slot was free.
@@ -86,8 +90,9 @@ impl Slot {
     }
 
     /// Records that a user temporarily does not need the slot.
-    fn lend(&self) -> LentSlot<'_> {
+    fn lend(&self, is_waiting: bool) -> LentSlot<'_> {
         let mut state = self.state();
+        state.is_waiting = is_waiting;
         state.active = state.active.saturating_sub(1);
         state.lenders = state.lenders.saturating_add(1);
         self.lend_if_unused(&mut state);
@@ -102,7 +107,10 @@ impl Slot {
         };
         if is_held && state.active == 0 && state.lenders > 0 {
             state.slot = SlotState::Lent;
-            self.mailbox.post(SlotEvent::Lent(self.ticket));
+            self.mailbox.post(match state.is_waiting {
+                true => SlotEvent::Waiting(self.ticket),
+                false => SlotEvent::Lent(self.ticket),
+            });
         }
     }
 
@@ -183,7 +191,7 @@ impl SlotUser {
         has_reserve: impl FnOnce() -> bool,
     ) -> T {
         let is_long = async { clock.sleep(LONG_CALL).await };
-        let (output, lent) = self.lend_if(is_long, call).await;
+        let (output, lent) = self.lend_if(is_long, call, false).await;
         match lent {
             Some(lent) if has_reserve() => lent.force_reclaim(),
             Some(lent) => lent.reclaim().await,
@@ -199,11 +207,24 @@ impl SlotUser {
         sending: impl Future<Output = T>,
         slow: impl Future<Output = ()>,
     ) -> T {
-        let (response, lent) = self.lend_if(slow, sending).await;
+        let (response, lent) = self.lend_if(slow, sending, false).await;
         if let Some(lent) = lent {
             lent.force_reclaim();
         }
         response
+    }
+
+    /// Works like [`send`](Self::send), for work that waits for an outside server.
+    pub(crate) async fn wait<T>(
+        &self,
+        work: impl Future<Output = T>,
+        slow: impl Future<Output = ()>,
+    ) -> T {
+        let (output, lent) = self.lend_if(slow, work, true).await;
+        if let Some(lent) = lent {
+            lent.force_reclaim();
+        }
+        output
     }
 
     /// Awaits `work`. If `slow` completes first, lends the slot.
@@ -211,6 +232,7 @@ impl SlotUser {
         &self,
         slow: impl Future<Output = ()>,
         work: impl Future<Output = T>,
+        is_waiting: bool,
     ) -> (T, Option<LentSlot<'_>>) {
         let mut work = std::pin::pin!(work);
         tokio::select! {
@@ -218,7 +240,7 @@ impl SlotUser {
             output = &mut work => return (output, None),
             () = slow => {}
         }
-        let lent = self.0.lend();
+        let lent = self.0.lend(is_waiting);
         (work.await, Some(lent))
     }
 }
@@ -258,7 +280,7 @@ mod tests {
         let mut names = Vec::new();
         for event in mailbox.take() {
             names.push(match event {
-                SlotEvent::Lent(_) => "lent",
+                SlotEvent::Lent(_) | SlotEvent::Waiting(_) => "lent",
                 SlotEvent::ForceReclaimed(_) => {
                     // Drop the pending grants, as the worker does.
                     grants.clear();
@@ -344,7 +366,7 @@ mod tests {
         for (entry, action) in actions {
             match action {
                 Action::Enter => users[*entry] = Some(slot.enter()),
-                Action::Lend => lent[*entry] = Some(slot.lend()),
+                Action::Lend => lent[*entry] = Some(slot.lend(false)),
                 Action::ForceReclaim => lent[*entry].take().unwrap().force_reclaim(),
                 Action::Reclaim => {
                     let mut wait = lent[*entry].take().unwrap().reclaim().boxed();

@@ -37,7 +37,7 @@ use configurator_core::run::{
 use configurator_core::time::Timestamp;
 use configurator_schema::cel::{Condition, ConditionError};
 use futures::StreamExt as _;
-use futures::future::{AbortHandle, BoxFuture};
+use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
@@ -156,7 +156,7 @@ struct MachineRun {
     memory: Box<MachineMemory>,
     events: VecDeque<Event>,
     leaves: FuturesUnordered<BoxFuture<'static, Option<LeafEnd>>>,
-    aborts: HashMap<u64, AbortHandle>,
+    aborts: HashMap<u64, Arc<super::interruption::Interruption>>,
     gate: SendingGate,
     sending: mpsc::Receiver<super::sending::Sending>,
     /// True if the host has seen no change to the object since it read the object.

@@ -139,7 +139,11 @@ impl LiveSet {
         }
         let desired = desired_object(entry, compiled.kind.as_ref(), written);
         let dropped = deviations(&desired, written).into_iter();
-        let dropped = Vec::from_iter(dropped.filter(Deviation::is_dropped).map(|one| one.pointer()));
+        let dropped = Vec::from_iter(
+            dropped
+                .filter(Deviation::is_dropped)
+                .map(|one| one.pointer()),
+        );
         (!dropped.is_empty()).then_some(dropped)
     }
 

@@ -48,8 +48,16 @@ impl<'a> DriftEvents<'a> {
     }
 
     /// Reports the fields that the server has accepted and not stored, as behind a disabled feature gate.
-    pub(super) fn report_dropped(&self, set: &LiveSet, key: &MemberKey, written: &serde_json::Value) {
-        if let Some(fields) = set.dropped_fields(key, written).filter(|_| !self.is_preview) {
+    pub(super) fn report_dropped(
+        &self,
+        set: &LiveSet,
+        key: &MemberKey,
+        written: &serde_json::Value,
+    ) {
+        if let Some(fields) = set
+            .dropped_fields(key, written)
+            .filter(|_| !self.is_preview)
+        {
             let fields = fields.join(", ");
             let message = format!(
                 "the server has accepted {key} without {fields}; check its version, its feature gates and its webhooks"

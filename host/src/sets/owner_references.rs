@@ -13,7 +13,11 @@ use super::requests::MemberRequests;
 
 impl MemberActions<'_> {
     /// Removes the references that the set has applied, and returns whether there were any.
-    pub(super) async fn remove_owner_references(self, set: &mut LiveSet, exposed: Vec<MemberKey>) -> Result<bool, Fault> {
+    pub(super) async fn remove_owner_references(
+        self,
+        set: &mut LiveSet,
+        exposed: Vec<MemberKey>,
+    ) -> Result<bool, Fault> {
         let mut has_changed = false;
         for key in exposed {
             let declared =

@@ -336,6 +336,8 @@ impl<'a> PreTerminator<'a> {
             let sending = SendContext {
                 run: self.run,
                 keys: &keys,
+                turns: &crate::effects::slow_servers::Turns::default(),
+                findings: &parking_lot::Mutex::default(),
                 responses: self.responses,
                 redactor: self.redactor,
                 permit: self.permit,
@@ -351,6 +353,11 @@ impl<'a> PreTerminator<'a> {
                 let is_dropped = step.on_error == OnError::DropError;
                 let has_succeeded = match &result.error {
                     None => true,
+                    // The executor has reported that its credential is gone.
+                    Some(_) if sending.findings.lock().skipped.contains(&step.request.name) => {
+                        has_skipped = true;
+                        true
+                    }
                     // The step can never run, and would hold up the deletion of the namespace.
                     Some(fault) if is_step(&step.request) && is_namespace_ending(fault) => {
                         tracing::warn!(request = %self.redactor.display(&step.request.name), "the host skips a request of `pre-terminate`, because its namespace is being deleted");

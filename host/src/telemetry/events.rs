@@ -67,6 +67,16 @@ impl Subject {
         }
     }
 
+    /// Returns the subject for a Namespace. Its Events are stored outside it, and so outlast it.
+    pub(crate) fn namespace(name: &str, uid: String) -> Self {
+        Self {
+            api_version: "v1".to_owned(),
+            kind: "Namespace".to_owned(),
+            key: ObjectRef::cluster_scoped(name),
+            uid,
+        }
+    }
+
     fn reference(&self) -> ObjectReference {
         ObjectReference {
             api_version: Some(self.api_version.clone()),

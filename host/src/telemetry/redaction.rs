@@ -30,7 +30,7 @@ pub(crate) use self::sources::{
 };
 
 /// The text that replaces a secret.
-pub const REDACTED: &str = "[redacted]";
+pub const REDACTED: &str = configurator_core::effect::REDACTED;
 /// The minimum length of a redacted value. Shorter values would match everywhere.
 pub const MIN_LENGTH: usize = 6;
 /// The length in bytes below which a text is searched with only this much of each secret. Most runs show no longer text.

@@ -98,6 +98,7 @@ pub struct WorkerHandle {
     pub resource: ApiResource,
     pub(crate) cache: ReadCache,
     pub(super) sets: Option<Arc<crate::sets::Sets>>,
+    pub(super) latest_retry: crate::effects::idempotency::LatestRetry,
     /// The worker's latest report.
     pub report: watch::Receiver<WorkerReport>,
     pub(super) stop: CancellationToken,
@@ -174,9 +175,11 @@ impl WorkerHandle {
         self.retry.notify_one();
     }
 
-    /// Works like [`retry`](Self::retry) for a person's request, which also runs failed Jobs again that have expired.
+    /// Works like [`retry`](Self::retry) for a person's request, which also runs failed Jobs again that have expired, and
+    /// releases the HTTP writes that wait for a person.
     pub(crate) fn retry_on_request(&self, now: Timestamp) {
         self.sets.iter().for_each(|sets| sets.retry_jobs(now));
+        *self.latest_retry.lock() = Some(now);
         self.retry();
     }
 }

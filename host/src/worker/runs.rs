@@ -215,6 +215,7 @@ impl Worker {
             let now = self.now();
             let actions = match event {
                 SlotEvent::Lent(ticket) => self.queue.lend(ticket, now),
+                SlotEvent::Waiting(ticket) => self.queue.lend_while_waiting(ticket, now),
                 SlotEvent::ForceReclaimed(ticket) => {
                     // Entries of the same machine that wait for the slot continue.
                     self.runs.reclaiming.remove(&ticket);

@@ -40,8 +40,6 @@ mod pattern;
 mod proxy_rules;
 #[path = "../../../host/schema/src/quantity.rs"]
 mod quantity;
-#[path = "../../../host/src/effects/endpoints/retry_after.rs"]
-mod retry_after;
 #[path = "../../../host/apiserver/src/stored_labels.rs"]
 mod stored_labels;
 #[path = "../../../host/apiserver/src/wire/mod.rs"]

@@ -102,6 +102,7 @@
 - {name: a body that begins with a byte order mark, handler: reads, parameters: '{"read": "json"}', results: [[asked, {name: asked, response: {status: 200, body: "\uFEFF{}"}}]]}
 - {name: a body with an invalid number, handler: reads, parameters: '{"read": "json"}', results: [[asked, {name: asked, response: {status: 200, body: '[NaN]'}}]]}
 - {name: a body with invalid utf-8, handler: reads, parameters: '{"read": "json"}', results: [[asked, {name: asked, response: {status: 200, bytes: [34, 195, 40, 34]}}]]}
+- {name: the error page of a gateway, handler: reads, parameters: '{"read": "json"}', results: [[asked, {name: asked, response: {status: 502, body: '<html>'}}]]}
 - {name: no body, handler: reads, parameters: '{"read": "json"}', results: [[asked, {name: asked, response: {status: 204}}]]}
 - {name: a body where there is no response, handler: reads, parameters: '{"read": "json"}', results: [[asked, {name: asked}]]}
 - {name: answers on the first entry, handler: reads, parameters: '{"read": "answers"}'}

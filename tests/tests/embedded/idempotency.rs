@@ -162,6 +162,15 @@ async fn reverted_content_takes_effect_again_after_another_host_takes_over() -> 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_request_without_a_response_is_sent_again_byte_for_byte_after_a_crash() -> Result<()> {
+    crash_without_a_response(false).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_request_that_an_earlier_release_has_stored_keeps_its_key() -> Result<()> {
+    crash_without_a_response(true).await
+}
+
+async fn crash_without_a_response(is_earlier_release: bool) -> Result<()> {
     let endpoint = Endpoint::start().await?;
     let servers = StoreLocation::default().open().await?;
     endpoint.drop_responses(true);
@@ -177,15 +186,25 @@ async fn a_request_without_a_response_is_sent_again_byte_for_byte_after_a_crash(
     world.kill().await?;
     // A new instance of the module counts its calls from 0, and time has advanced.
     let stored = servers.config.scan("effects/").await?;
-    assert_eq!(stored.len(), 2, "{stored:?}");
+    assert_eq!(stored.len(), 3, "{stored:?}");
     assert!(!format!("{stored:?}").contains("secret-at-"), "{stored:?}");
+    if is_earlier_release {
+        let (last, _) = stored
+            .iter()
+            .find(|(key, _)| key.rsplit('.').next() == Some("last"))
+            .unwrap();
+        servers
+            .config
+            .write(vec![Write::Delete(last.clone())], &[])
+            .await?;
+    }
     endpoint.drop_responses(false);
     let world = start(&endpoint, servers.clone()).await?;
     endpoint.requests(2).await;
     world.settled(&["sender"]).await?;
     assert_eq!(endpoint.effects().len(), 1, "{:?}", endpoint.effects());
-    // The request has its response, so the host removes its record.
-    assert_eq!(servers.config.scan("effects/").await?.len(), 1);
+    // The request has its response, so only its cause and its digests remain.
+    assert_eq!(servers.config.scan("effects/").await?.len(), 2);
     // The store keeps no record of a deleted object.
     let objects = world.objects("v1", "ConfigMap", "default").await?;
     objects.delete("web", &DeleteParams::default()).await?;

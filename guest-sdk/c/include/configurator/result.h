@@ -54,7 +54,7 @@ typedef struct cfgr_http_response {
 /* Returns the value of the header with this lower-case name, or NULL if it is missing. */
 const char *cfgr_response_header(const cfgr_http_response *response, const char *name);
 
-/* Parses the body. Fails fatally if it is invalid JSON. */
+/* Parses the body. Invalid JSON is a fatal error, unless the status is 408, 429 or 5xx. */
 CFGR_MUST_USE const cfgr_error *cfgr_response_json(const cfgr_http_response *response, cfgr_json *json);
 
 typedef struct cfgr_result {

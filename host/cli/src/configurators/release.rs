@@ -68,7 +68,7 @@ pub fn release(args: &ReleaseArgs) -> Result<ExitCode> {
             }
             return Ok(ExitCode::SUCCESS);
         }
-        let lists_other_kinds = found.annotations().get(KINDS_ANNOTATION).is_some_and(|kinds| *kinds != watched);
+        let lists_other_kinds = found.annotations().get(KINDS_ANNOTATION).is_some_and(|kinds| !kinds.is_empty() && *kinds != watched);
         if !args.dry_run && lists_other_kinds && others.iter().all(|holder| holder.kind == watched) {
             patch(client, &found, json!({"metadata": {"annotations": {KINDS_ANNOTATION: watched}}})).await?;
         }

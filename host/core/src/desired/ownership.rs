@@ -257,7 +257,9 @@ pub fn drops_headless(desired: &Value, live: &Value, manager: &str) -> bool {
 fn pod_spec(object: &Value) -> Option<&'static str> {
     match (text(object, "/apiVersion"), text(object, "/kind")) {
         ("batch/v1", "CronJob") => Some("/spec/jobTemplate/spec/template/spec"),
-        ("apps/v1" | "batch/v1", _) | ("v1", "ReplicationController") => Some("/spec/template/spec"),
+        ("apps/v1" | "batch/v1", _) | ("v1", "ReplicationController") => {
+            Some("/spec/template/spec")
+        }
         _ => None,
     }
 }
@@ -267,7 +269,12 @@ fn pod_spec(object: &Value) -> Option<&'static str> {
 #[must_use]
 pub fn names_account(object: &Value) -> bool {
     let spec = pod_spec(object).and_then(|spec| at(object, spec));
-    spec.is_some_and(|spec| ACCOUNT_FIELDS.iter().any(|field| spec.get(field).is_some_and(|name| name.as_str().is_some_and(|name| !name.is_empty()))))
+    spec.is_some_and(|spec| {
+        ACCOUNT_FIELDS.iter().any(|field| {
+            spec.get(field)
+                .is_some_and(|name| name.as_str().is_some_and(|name| !name.is_empty()))
+        })
+    })
 }
 
 /// Makes an apply remove the ServiceAccount that `manager` has set earlier. A server refills each of the two fields from the other.

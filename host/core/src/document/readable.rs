@@ -70,7 +70,9 @@ pub(super) fn inexact_integer(text: &str) -> Option<&str> {
         value.len() >= DIGITS
             && !value.contains(['"', '.', 'e', 'E'])
             && value.parse::<i64>().is_err()
-            && value.parse::<f64>().is_ok_and(|near| near.to_string() != *value)
+            && value
+                .parse::<f64>()
+                .is_ok_and(|near| near.to_string() != *value)
     })
 }
 

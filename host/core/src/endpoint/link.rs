@@ -15,7 +15,7 @@ pub(crate) fn resolve(url: &mut String, endpoints: &[Arc<Endpoint>]) -> Result<(
         && let Some(endpoint) = endpoints.iter().find(|endpoint| endpoint.name == name)
     {
         let rest = below(&endpoint.url, link).ok_or_else(|| {
-            let message = format!("the link is not at or below the base URL of the endpoint {name}; it must be an absolute URL or start with `/`, and have the same scheme, host and port");
+            let message = format!("the link is not at or below the base URL of the endpoint {name}; it must have the same scheme, host and port, and a relative link must come from the `Link` header of one URL in this run");
             Fault::new(FaultKind::ResourceGeneric, message)
         })?;
         *url = format!("{SCHEME}{name}{rest}");
@@ -36,6 +36,9 @@ fn below<'a>(base: &str, link: &'a str) -> Option<&'a str> {
     let (scheme, base_path) = scheme_and_path(base)?;
     let path = if link.starts_with('/') && !link.starts_with("//") {
         link
+    } else if let Some(rest) = link.strip_prefix("//") {
+        let path = rest.get(rest.find(['/', '?', '#', '\\']).unwrap_or(rest.len())..)?;
+        (host_of(&format!("{scheme}:{link}"))? == host_of(base)?).then_some(path)?
     } else {
         let (link_scheme, path) = scheme_and_path(link)?;
         let is_same_server =
@@ -45,6 +48,37 @@ fn below<'a>(base: &str, link: &'a str) -> Option<&'a str> {
     let rest = path.strip_prefix(base_path.trim_end_matches('/'))?;
     let segments = rest.split(['?', '#']).next()?;
     ((segments.is_empty() || segments.starts_with('/')) && stays_below(segments)).then_some(rest)
+}
+
+/// Resolves a link against the URL of its response (RFC 3986, section 5.2). Returns `None` for a link that needs no base.
+pub(crate) fn join(url: &str, link: &str) -> Option<String> {
+    let (link_path, rest) = link.split_at(link.find(['?', '#']).unwrap_or(link.len()));
+    if link.starts_with('/') || link_path.split('/').next()?.contains(':') {
+        return None;
+    }
+    let (_, path) = scheme_and_path(url)?;
+    let (origin, path) = (url.strip_suffix(path)?, path.split(['?', '#']).next()?);
+    if link_path.is_empty() {
+        return Some(match rest.starts_with('?') {
+            true => format!("{origin}{path}{rest}"),
+            false => url.to_owned(),
+        });
+    }
+    let mut segments = Vec::from_iter(path.split('/').skip(1));
+    for segment in link_path.split('/') {
+        // The last segment names a file, or is empty after a slash.
+        segments.pop();
+        match segment {
+            "." => {}
+            ".." => drop(segments.pop()),
+            name => segments.push(name),
+        }
+        segments.push("");
+    }
+    if !matches!(link_path.rsplit('/').next(), Some("." | "..")) {
+        segments.pop();
+    }
+    Some(format!("{origin}/{}{rest}", segments.join("/")))
 }
 
 /// Returns the scheme of a URL, and all that follows its host.
@@ -75,6 +109,7 @@ mod tests {
                 ("https://api.example/V1/a", None),
                 ("https://api.example?/v1/a", None),
                 ("//other.example/v1/a", None),
+                ("//api.example/v1/a", Some("/a")),
                 ("/v2/a", None),
                 ("/v1/%2e%2e/v2", None),
                 ("v1/a", None),
@@ -82,6 +117,23 @@ mod tests {
             ] {
                 assert_eq!(below(base, link), expected, "{base} {link}");
             }
+        }
+    }
+
+    #[test]
+    fn a_relative_link_counts_from_its_response() {
+        for (link, expected) in [
+            ("?page=2", Some("/b/c/d?page=2")),
+            ("g?y#s", Some("/b/c/g?y#s")),
+            ("./g/", Some("/b/c/g/")),
+            ("..", Some("/b/")),
+            ("../../../g", Some("/g")),
+            ("", Some("/b/c/d?q")),
+            ("/g", None),
+            ("https://other.example", None),
+        ] {
+            let expected = expected.map(|path| format!("https://a{path}"));
+            assert_eq!(join("https://a/b/c/d?q", link), expected, "{link}");
         }
     }
 

@@ -12,6 +12,17 @@ use crate::time::Timestamp;
 
 /// The maximum number of lent slots, as a multiple of the number of slots.
 const MAX_LENT_FACTOR: usize = 4;
+/// The maximum number of runs that wait for outside servers without a slot. Each may hold a connection.
+pub(super) const MAX_WAITING: usize = 512;
+
+/// The reason why a run has lent its slot.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Lending {
+    /// Its handler computes, or it reads a large response.
+    Busy,
+    /// It waits for an outside server.
+    Waiting,
+}
 
 /// The work that waits for a slot, in two queues. Suspects (objects that may delay others) have their own queue. While both queues have
 /// work, they alternate, so neither starves the other.
@@ -143,7 +154,7 @@ pub(super) struct Running {
 struct RunSlot {
     chain: Chain,
     is_suspect: bool,
-    is_lent: bool,
+    lending: Option<Lending>,
     /// The time at which the run started or last took its slot back.
     acquired_at: Timestamp,
     /// The total time for which the run held a slot before it last lent the slot.
@@ -165,7 +176,7 @@ impl Running {
         let slot = RunSlot {
             chain,
             is_suspect,
-            is_lent: false,
+            lending: None,
             acquired_at: now,
             held_before: Duration::ZERO,
         };
@@ -180,25 +191,44 @@ impl Running {
 
     /// Returns whether suspects may take a slot, or `None` if no slot is free.
     pub(super) fn free_slot(&self, concurrency: usize, suspect_limit: usize) -> Option<bool> {
-        let taken = || self.runs.values().filter(|slot| !slot.is_lent);
+        let taken = || self.runs.values().filter(|slot| slot.lending.is_none());
         let taken_by_suspects = taken().filter(|slot| slot.is_suspect).count();
         (taken().count() < concurrency).then_some(taken_by_suspects < suspect_limit)
     }
 
     /// Lends the slot of a run to others, unless too many slots are lent already.
     pub(super) fn lend(&mut self, ticket: Ticket, concurrency: usize, now: Timestamp) {
-        let lent = self.runs.values().filter(|slot| slot.is_lent).count();
-        if lent < concurrency.saturating_mul(MAX_LENT_FACTOR)
+        self.lend_within(
+            ticket,
+            Lending::Busy,
+            concurrency.saturating_mul(MAX_LENT_FACTOR),
+            now,
+        );
+    }
+
+    /// Lends the slot of a run to others, unless `limit` runs have lent theirs for this reason.
+    pub(super) fn lend_within(
+        &mut self,
+        ticket: Ticket,
+        reason: Lending,
+        limit: usize,
+        now: Timestamp,
+    ) {
+        let lent = self
+            .runs
+            .values()
+            .filter(|slot| slot.lending == Some(reason));
+        if lent.count() < limit
             && let Some(slot) = self.runs.get_mut(&ticket)
         {
             slot.held_before = slot.held_for(now);
-            slot.is_lent = true;
+            slot.lending = Some(reason);
         }
     }
 
     /// Returns `None` unless the run has lent its slot. Otherwise returns whether the run has a suspect.
     pub(super) fn lent(&self, ticket: Ticket) -> Option<bool> {
-        let slot = self.runs.get(&ticket).filter(|slot| slot.is_lent);
+        let slot = self.runs.get(&ticket).filter(|slot| slot.lending.is_some());
         slot.map(|slot| slot.is_suspect)
     }
 
@@ -207,7 +237,7 @@ impl Running {
         let Some(slot) = self.runs.get_mut(&ticket) else {
             return false;
         };
-        if std::mem::take(&mut slot.is_lent) {
+        if slot.lending.take().is_some() {
             slot.acquired_at = now;
         }
         true
@@ -217,7 +247,7 @@ impl Running {
 impl RunSlot {
     /// Returns how long the run has held a slot.
     fn held_for(&self, now: Timestamp) -> Duration {
-        match self.is_lent {
+        match self.lending.is_some() {
             true => self.held_before,
             false => self.held_before.saturating_add(now.since(self.acquired_at)),
         }

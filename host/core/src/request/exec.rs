@@ -44,6 +44,9 @@ pub struct ExecRequest {
     pub limit_bytes: Option<u64>,
     /// True if the result has the standard output in base64.
     pub binary: bool,
+    /// True if the host may send the command again after an unknown outcome, such as one that only reads.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub repeatable: bool,
 }
 
 impl Default for ExecRequest {
@@ -56,6 +59,7 @@ impl Default for ExecRequest {
             check: true,
             limit_bytes: None,
             binary: false,
+            repeatable: false,
         }
     }
 }
@@ -169,10 +173,11 @@ impl ExecRequest {
             check: take(body, "check", "true or false")?.unwrap_or(true),
             limit_bytes: take(body, "limitBytes", "a positive integer")?,
             binary: take(body, "binary", "true or false")?.unwrap_or_default(),
+            repeatable: take(body, "repeatable", "true or false")?.unwrap_or_default(),
         };
         match body.keys().next() {
             Some(unknown) => Err(format!(
-                "an exec has no field {}; use command, container, stdin, stdinBase64, check, limitBytes or binary",
+                "an exec has no field {}; use command, container, stdin, stdinBase64, check, limitBytes, binary or repeatable",
                 quoted(unknown)
             )),
             None => Ok(exec),
@@ -199,6 +204,7 @@ impl ExecRequest {
             (!self.check).then_some(("check", json!(false))),
             self.limit_bytes.map(|limit| ("limitBytes", json!(limit))),
             self.binary.then_some(("binary", json!(true))),
+            self.repeatable.then_some(("repeatable", json!(true))),
         ];
         ExtensionRequest {
             extension: Self::EXTENSION.to_owned(),

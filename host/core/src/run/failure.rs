@@ -143,8 +143,12 @@ impl Run {
     }
 
     pub(super) fn handle_failure(&mut self, mut failure: Failure) -> Step {
+        if self.is_caused_by_skip(&failure) {
+            return self.skip_cleanup(failure);
+        }
         self.abort_pipeline(&mut failure);
         self.abort_rounds();
+        self.prepare_retry(&mut failure);
         let is_parked = failure.reaction == Reaction::Park;
         if let Some(leaf) = &mut self.leaf
             && (leaf.is_sent || !is_parked)

@@ -113,6 +113,7 @@ impl Run {
             output: None,
             failure: None,
         }));
+        run.inherit_redactions();
         let step = run.enter();
         (run, step)
     }

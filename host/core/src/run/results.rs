@@ -13,7 +13,7 @@ use crate::time::Timestamp;
 
 impl Run {
     /// Continues with the results of the requests. `results` holds one result for each request, in order.
-    pub fn on_results(&mut self, results: Vec<RequestResult>, now: Timestamp) -> Step {
+    pub fn on_results(&mut self, mut results: Vec<RequestResult>, now: Timestamp) -> Step {
         let Some(plan) = self.plan.take() else {
             let fault = Fault::new(
                 FaultKind::ResourceGeneric,
@@ -21,6 +21,9 @@ impl Run {
             );
             return self.handle_failure(host_failure(fault, Reaction::Fail));
         };
+        if let Some(step) = self.learn_answers(&plan, &mut results) {
+            return step;
+        }
         // Without a failure, this phase's entry is complete, and the host never sends its requests again.
         if results.iter().any(|result| result.error.is_some()) {
             plan::record_successes(&plan, &results, &mut self.successes);
@@ -67,12 +70,12 @@ impl Run {
         if let Some(failure) = concluded.failure {
             return self.handle_failure(failure);
         }
-        self.attempts.refusals = 0;
+        self.end_refusals();
         for (_, request) in output::apply_requests(&plan) {
             let phase = self.phase().to_owned();
             self.applied.insert(output::apply_target(request), phase);
         }
-        self.successes.clear();
+        self.end_requests();
         if let SetProgress::Returned(request) = &self.set {
             let request = request.clone();
             self.set = SetProgress::Reconciling(request.clone(), concluded.entries);
@@ -89,8 +92,7 @@ impl Run {
     ) -> Step {
         self.commit_pending_effects();
         self.reads.end_phase();
-        self.position += 1;
-        self.entered_at = now;
+        self.move_to(self.position + 1, now);
         self.results = results;
         self.args = std::mem::take(&mut self.next_args);
         self.enter()

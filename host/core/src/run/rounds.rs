@@ -15,7 +15,7 @@ use crate::rounds::member_of;
 use crate::text::quoted;
 use crate::time::Timestamp;
 
-/// The rounds of the current handler. A failure discards them, so every attempt reads again.
+/// The rounds of the current handler. A failure discards them, and [`outside`](super::outside) decides which answers the retry keeps.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Rounds {
     count: usize,
@@ -89,7 +89,7 @@ impl Run {
     /// Plans the `reads` of an output. A member counts as absent unless the host replaces its result.
     pub(super) fn plan_reads(&self, reads: Vec<Request>, now: Timestamp) -> Result<Plan, Fault> {
         output::check_reads(&reads, self.output_rules(&self.keys()))?;
-        let mut plan = self.plan_parallel(reads, &EarlierSuccesses::new())?;
+        let mut plan = self.plan_parallel(reads, &self.successes)?;
         for step in plan
             .steps
             .iter_mut()

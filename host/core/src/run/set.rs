@@ -59,7 +59,8 @@ impl Run {
             SetOutcome::Ready(members) => match std::mem::take(&mut self.set) {
                 SetProgress::Reconciling(_, mut results) => {
                     self.set = SetProgress::Ready(self.phase().to_owned());
-                    self.attempts.refusals = 0;
+                    self.end_refusals();
+                    self.learn_members(&members);
                     results.extend(members);
                     self.next_phase(results, now)
                 }

@@ -10,7 +10,7 @@ use configurator_cluster::RequestSender;
 use configurator_cluster::identification::identify;
 use configurator_cluster::impersonation::impersonate;
 use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::request::{ExecRequest, KubernetesRequest};
+use configurator_core::request::{ExecRequest, KubernetesRequest, ObjectRef};
 use configurator_core::result::SinkResponse;
 use futures::FutureExt as _;
 use http::{HeaderValue, Request, Response, StatusCode, header};
@@ -19,7 +19,7 @@ use kube::Client;
 use kube::client::{Body, Connection};
 use tokio::time::timeout;
 
-use super::{KubernetesSink, generic};
+use super::{KubernetesSink, default_container, generic};
 use crate::Scope;
 
 /// The maximum size of a server's error, which may quote the encoded command twice.
@@ -43,12 +43,31 @@ pub(super) fn refuse_subresource(request: &KubernetesRequest) -> Result<(), Faul
 }
 
 impl KubernetesSink {
-    /// Runs a command once. Each failure that may follow its start is an unknown outcome.
-    pub(super) async fn exec(
+    /// Runs a command in its container, or else in the Pod's default one. The rules have then allowed every container.
+    pub(super) async fn exec_in_any(
         &self,
         request: &ExecRequest,
         scope: &Scope,
     ) -> Result<SinkResponse, Fault> {
+        match self.exec(request, scope).await {
+            // The text alone could be the output of a command that has run.
+            Err(refusal)
+                if request.container.is_none()
+                    && refusal.status == Some(400)
+                    && default_container::is_needed(&refusal) =>
+            {
+                let named = ExecRequest {
+                    container: Some(self.default_container(&request.pod, refusal, scope).await?),
+                    ..request.clone()
+                };
+                self.exec(&named, scope).await
+            }
+            result => result,
+        }
+    }
+
+    /// Runs a command once. Each failure that may follow its start is an unknown outcome.
+    async fn exec(&self, request: &ExecRequest, scope: &Scope) -> Result<SinkResponse, Fault> {
         let description = request.to_string();
         self.check_throttle(&description)?;
         self.refuse_own_pod(request, scope).await?;
@@ -100,7 +119,8 @@ impl KubernetesSink {
         request: &Arc<ExecRequest>,
         scope: &Scope,
     ) -> Result<Connection, Fault> {
-        let outgoing = self.pod_request(request, &format!("/exec?{}", query(request)), scope)?;
+        let outgoing =
+            self.pod_request(&request.pod, &format!("/exec?{}", query(request)), scope)?;
         let (sender, exec) = (self.requests.clone(), request.clone());
         let service = tower::service_fn(move |outgoing| {
             upgrade(sender.clone(), exec.clone(), outgoing).boxed()
@@ -117,22 +137,21 @@ impl KubernetesSink {
     }
 
     /// Returns a `GET` of the Pod's path and a suffix, as the Configurator's account.
-    fn pod_request(
+    pub(super) fn pod_request(
         &self,
-        request: &ExecRequest,
+        pod: &ObjectRef,
         suffix: &str,
         scope: &Scope,
     ) -> Result<Request<Vec<u8>>, Fault> {
-        let pod = &request.pod;
         let mut outgoing = Request::get(format!(
             "/api/v1/namespaces/{}/pods/{}{suffix}",
             pod.namespace, pod.name
         ))
         .body(Vec::new())
-        .map_err(|error| generic(format!("{request}: {error}")))?;
+        .map_err(|error| generic(format!("the Pod {pod}: {error}")))?;
         if let Some(account) = &scope.service_account {
             impersonate(outgoing.headers_mut(), account)
-                .map_err(|error| generic(format!("{request}: {error}")))?;
+                .map_err(|error| generic(format!("the Pod {pod}: {error}")))?;
         }
         if self.identifies_requests {
             identify(outgoing.headers_mut(), &scope.configurator);

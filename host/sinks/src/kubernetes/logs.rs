@@ -5,6 +5,7 @@
 use configurator_cluster::faults::{StatusBody, classify};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::kubernetes_call::{KubernetesCall, LogOptions};
+use configurator_core::request::ObjectRef;
 use configurator_core::result::SinkResponse;
 use http::response::Parts;
 use http::{Request, StatusCode};
@@ -12,15 +13,39 @@ use http_body_util::BodyExt as _;
 use kube::client::Body;
 
 use super::chunks::Chunks;
+use super::default_container;
 use super::verbs::Sender;
+use crate::Scope;
 
 /// The number of bytes after which the sink stops reading an error response.
 const MAX_ERROR_SIZE: usize = 64 << 10;
 
 impl Sender<'_> {
-    pub(super) async fn log(&self, options: &LogOptions) -> Result<SinkResponse, Fault> {
+    pub(super) async fn log(
+        &self,
+        options: &LogOptions,
+        scope: &Scope,
+    ) -> Result<SinkResponse, Fault> {
+        match self.read_log(self.call.url(), options).await {
+            Err(refusal)
+                if options.container.is_none() && default_container::is_needed(&refusal) =>
+            {
+                let request = self.call.request();
+                let pod = ObjectRef {
+                    namespace: request.namespace.clone(),
+                    name: request.name.clone(),
+                };
+                let container = self.sink.default_container(&pod, refusal, scope).await?;
+                self.read_log(&self.call.container_url(&container), options)
+                    .await
+            }
+            result => result,
+        }
+    }
+
+    async fn read_log(&self, url: &str, options: &LogOptions) -> Result<SinkResponse, Fault> {
         let (call, description) = (self.call, self.call.to_string());
-        let outgoing = self.with_headers(Request::get(call.url()).body(Body::empty()))?;
+        let outgoing = self.with_headers(Request::get(url).body(Body::empty()))?;
         let (parts, mut body) = self.sink.open(&description, outgoing).await?.into_parts();
         self.warnings.receive(&description, &parts.headers, true);
         let needed = match parts.status {
@@ -55,7 +80,15 @@ fn refusal(call: &KubernetesCall, parts: &Parts, body: &StatusBody) -> Fault {
     let (pod, status) = (&call.request().name, parts.status.as_u16());
     let is_behind_server = match status {
         204 => return unreadable(call, "the Pod has no Node yet").with_status(status),
-        // The container does not exist, has not started, or has no previous instance.
+        400 if body
+            .describe(parts.status)
+            .contains("previous terminated container") =>
+        {
+            let message =
+                format!("{call}: the container has not restarted, so it has no previous log");
+            return Fault::new(FaultKind::ResourceNotFound, message).with_status(status);
+        }
+        // The container does not exist, or has not started.
         400 => true,
         // The Node may be gone, or may not know the Pod.
         404 => !body.is_about("pods", pod),

@@ -71,11 +71,10 @@ impl From<Fault> for Refusal {
 impl Sender<'_> {
     /// Sends the call, plus any requests that its verb needs before or after it.
     pub(super) async fn send_all(&self) -> Result<SinkResponse, Fault> {
-        match (self.request().inquiry(), self.call.log()) {
-            (_, Some(options)) => return Box::pin(self.log(options)).await,
-            (Some(Inquiry::Review), _) => return Box::pin(self.review()).await,
-            (Some(inquiry), _) => return self.discover(inquiry).await,
-            (None, None) => {}
+        match self.request().inquiry() {
+            Some(Inquiry::Review) => return Box::pin(self.review()).await,
+            Some(inquiry) => return self.discover(inquiry).await,
+            None => {}
         }
         if let Some(subresource) = &self.request().subresource {
             let subresources = &self.sink.subresources;

@@ -242,6 +242,23 @@ async fn a_refused_handshake_parks_only_for_the_api_server_itself() {
 }
 
 #[tokio::test]
+async fn a_command_without_a_container_runs_in_the_default_container() {
+    let server = Server::start(psql("shop"), Scope::default()).await;
+    let refusal = r#"{"message":"a container name must be specified for pod db, choose one of: [proxy main]"}"#;
+    server.accept().await.respond(400, refusal).await;
+    let pod = r#"{"metadata":{"annotations":{"kubectl.kubernetes.io/default-container":"main"}}}"#;
+    server.accept().await.respond(200, pod).await;
+    let incoming = server.accept().await;
+    assert!(
+        incoming.head.contains("container=main"),
+        "{}",
+        incoming.head
+    );
+    incoming.respond(404, "{}").await;
+    server.fails(FaultKind::ResourceNotFound, "exec psql").await;
+}
+
+#[tokio::test]
 async fn a_lost_handshake_is_unknown_and_a_refused_connection_is_an_outage() {
     let server = Server::start(psql("shop"), Scope::default()).await;
     drop(server.accept().await);

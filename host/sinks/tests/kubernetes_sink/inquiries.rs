@@ -89,9 +89,27 @@ async fn the_embedded_api_invents_no_log_and_no_approval() {
     cluster.check(requests, expect![[r#"
         {"log":"","truncated":false}
         ResourceMutation: get pods/log default/web: container other is not valid for pod web (BadRequest); check the container and the Pod's Node [400]
-        ResourceMutation: get pods/log default/web: previous terminated container "main" in pod "web" not found (BadRequest); check the container and the Pod's Node [400]
+        ResourceNotFound: get pods/log default/web: the container has not restarted, so it has no previous log [400]
         {"apiVersion":"authorization.k8s.io/v1","kind":"SubjectAccessReview","metadata":{},"spec":{"resourceAttributes":{"verb":"get"},"user":"ann"},"status":{"allowed":false,"evaluationError":"the embedded API evaluates no roles","reason":"the embedded API evaluates no roles"}}
         ResourceGeneric: create localsubjectaccessreviews.authorization.k8s.io default/: LocalSubjectAccessReview.authorization.k8s.io "" is invalid: spec.resourceAttributes.namespace: Invalid value: null: must match metadata.namespace (Invalid) [422]
+    "#]]).await;
+}
+
+#[tokio::test]
+async fn a_log_without_a_container_is_that_of_the_default_container() {
+    let cluster = Cluster::new().await;
+    let containers = json!([{"name": "proxy", "image": "web"}, {"name": "main", "image": "web"}]);
+    let default = json!({"kubectl.kubernetes.io/default-container": "main"});
+    for (name, annotations) in [("web", default), ("plain", json!({}))] {
+        let pod =
+            json!({"metadata": {"annotations": annotations}, "spec": {"containers": containers}});
+        cluster
+            .send_ok(request(Create, "v1", "Pod", name).body(pod))
+            .await;
+    }
+    cluster.check([log("web"), log("plain")], expect![[r#"
+        ResourceMutation: get pods/log default/web: container "main" in pod "web" is waiting to start (BadRequest); check the container and the Pod's Node [400]
+        ResourceMutation: get pods/log default/plain: a container name must be specified for pod plain, choose one of: [proxy main] (BadRequest); check the container and the Pod's Node [400]
     "#]]).await;
 }
 

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use configurator_core::configurator::DeletionDetection;
+use configurator_core::configurator::{Configurator, DeletionDetection};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
@@ -14,6 +14,7 @@ use kube::{Client, ResourceExt as _};
 use serde_json::json;
 
 use super::Reconciler;
+use super::remaining_cleanups::{Cleanups, may_guard};
 use super::remaining_sets::remaining_set;
 use crate::cluster::impersonation::acting_as;
 use crate::declaration;
@@ -32,6 +33,8 @@ const HOSTS_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The interval for checking whether a Configurator that is being deleted still has desired sets.
 const SETS_POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// The interval for checking its cleanups, after that many checks at the interval for sets. Each check lists the watched kind.
+const CLEANUPS_POLL: (Duration, u32) = (Duration::from_secs(15), 30);
 
 #[derive(Default)]
 pub(super) struct Finalizers {
@@ -39,6 +42,10 @@ pub(super) struct Finalizers {
     kinds: BTreeSet<String>,
     /// The set deletion policy that the host last reported in an Event while the Configurator is being deleted.
     reported_policy: Option<SetsDeletionSpec>,
+    /// The number of checks that have found due cleanups.
+    checks: u32,
+    /// The number of objects that the deletion leaves without a cleanup, and whether the host has reported them.
+    left: (usize, bool),
 }
 
 impl Finalizers {
@@ -85,6 +92,36 @@ impl Reconciler {
             tracing::warn!(configurator = %resource.key(), %error, "cannot add the finalizer to the Configurator; the host retries");
             self.loads
                 .schedule_recheck(self.host.clock.now().after(RELEASE_RETRY_DELAY));
+        }
+    }
+
+    /// Puts the finalizer on a Configurator whose cleanups follow a ledger, or removes it if there are none anymore. It guards no kind.
+    pub(super) async fn guard_ledger(&mut self, running: &Configurator) {
+        let (host, resource) = (self.host.clone(), self.desired.borrow().clone());
+        let (key, is_guarded) = (resource.key(), has_own_finalizer(&resource));
+        let has_cleanups = !running.deletion.phases.is_empty();
+        if has_cleanups == is_guarded
+            || !self.finalizers.kinds.is_empty()
+            || resource.metadata.deletion_timestamp.is_some()
+            || resource.metadata.generation != Some(running.generation)
+        {
+            return;
+        }
+        let changing = async {
+            if is_guarded {
+                return holders::release_configurator(&host.client, &resource).await;
+            }
+            let fault = |error| crate::cluster::faults::fault_of("the Configurator", true, &error);
+            if !may_guard(&host, &key).await.map_err(fault)? {
+                tracing::warn!(configurator = %key, "deleting the Configurator will not wait for its cleanups, because the host lacks `patch` on it in a ClusterRole; apply the output of `configurator rbac`");
+                return Ok(());
+            }
+            (add_own_finalizer(&host.client, &key, &BTreeSet::new()).await).map_err(fault)
+        };
+        if let Err(fault) = changing.await {
+            tracing::warn!(configurator = %key, %fault, "cannot change the finalizer of the Configurator; the host retries");
+            self.loads
+                .schedule_recheck(host.clock.now().after(RELEASE_RETRY_DELAY));
         }
     }
 
@@ -159,8 +196,8 @@ impl Reconciler {
         false
     }
 
-    /// Returns whether the deletion of a Configurator must wait because it still has sets, or objects that go with its namespace. In that
-    /// case, schedules another check.
+    /// Returns whether the deletion of a Configurator must wait because it still has sets, due cleanups, or objects that go with its
+    /// namespace. In that case, schedules another check.
     pub(super) async fn is_blocked(&mut self, resource: &resource::Configurator) -> bool {
         let found = match remaining_set(&self.host.client, resource).await {
             Ok(found) => found,
@@ -177,6 +214,7 @@ impl Reconciler {
         self.observed.unreleased = None;
         self.observed.remaining_sets = found.as_ref().map(|_| resource.spec.deletion.sets);
         let (host, namespace) = (self.host.clone(), resource.key().namespace);
+        let mut interval = SETS_POLL_INTERVAL;
         if let Some(found) = &found {
             self.report_remaining_sets(resource, found);
         } else if has_own_finalizer(resource)
@@ -190,13 +228,42 @@ impl Reconciler {
                 "the cleanup of the {} {} has not ended",
                 holder.kind, holder.key
             ));
+        } else if has_own_finalizer(resource) && !resource.spec.deletion.phases.is_empty() {
+            self.observed.unreleased = self.awaited_cleanups(resource).await;
+            self.finalizers.checks += 1;
+            if self.finalizers.checks > CLEANUPS_POLL.1 {
+                interval = CLEANUPS_POLL.0;
+            }
         }
         let is_blocked = self.observed.unreleased.is_some();
         if is_blocked {
             self.loads
-                .schedule_recheck(host.clock.now().after(SETS_POLL_INTERVAL));
+                .schedule_recheck(host.clock.now().after(interval));
         }
         is_blocked
+    }
+
+    /// Says which cleanups the deletion of the Configurator waits for, and counts the objects that it would leave without one.
+    async fn awaited_cleanups(&mut self, resource: &resource::Configurator) -> Option<String> {
+        let key = resource.key();
+        let mut cleanups = match Cleanups::of(&self.host, resource).await {
+            Ok(cleanups) => cleanups,
+            Err(fault) => {
+                return Some(format!(
+                    "the host cannot tell which cleanups are due: {}",
+                    fault.message
+                ));
+            }
+        };
+        // Nobody can repair a Configurator in a namespace that is being deleted.
+        if self.observed.refusal.is_some()
+            && self.worker.is_none()
+            && super::terminating::is_terminating(&self.host, &key.namespace).await
+        {
+            cleanups.give_up();
+        }
+        self.finalizers.left.0 = cleanups.others;
+        cleanups.awaited()
     }
 
     /// Publishes an Event that explains why the deletion is blocked, once for each value of `spec.deletion.sets`.
@@ -252,7 +319,17 @@ impl Reconciler {
             return;
         }
         let mut kinds = self.finalizers.kinds.clone();
-        if kinds.is_empty() {
+        if let (left @ 1.., false) = self.finalizers.left {
+            self.finalizers.left.1 = true;
+            let objects = configurator_core::count::counted(left, "object");
+            let message = format!(
+                "{} is deleted, and leaves {objects} without a cleanup",
+                resource.key()
+            );
+            tracing::warn!(configurator = %resource.key(), "{message}");
+            self.publish_warning(resource, "CleanupSkipped", message);
+        }
+        if kinds.is_empty() && holders::finalized_kinds(resource).is_none() {
             kinds.insert(kind_name(
                 &resource.spec.watch.api_version,
                 &resource.spec.watch.kind,

@@ -13,6 +13,7 @@ use crate::cache::{CacheParts, ReadCache};
 use crate::cluster::identification::identified;
 use crate::cluster::impersonation::acting_as;
 use crate::deletion::finalizer::Finalizer;
+use crate::deletion::holders::finalized_kinds;
 use crate::effects::idempotency::Effects;
 use crate::effects::suspect_requests::SuspectRequests;
 use crate::machine::state_store::StateStore;
@@ -74,8 +75,10 @@ impl Reconciler {
         let kind = crate::deletion::holders::kind_name(&resource.api_version, &resource.kind);
         if by_finalizer {
             self.guard(kind.clone()).await;
-        } else if has_own_finalizer(declared) {
+        } else if has_own_finalizer(declared) && finalized_kinds(declared).is_none() {
             self.finalizers.assume(kind.clone());
+        } else {
+            self.guard_ledger(&configurator).await;
         }
         if self.host.shards.is_none() && declared.metadata.deletion_timestamp.is_none() {
             self.release_stale_finalizers(by_finalizer.then_some(kind))

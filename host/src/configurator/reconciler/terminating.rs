@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use configurator_core::backoff::doubled;
-use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use futures::future::BoxFuture;
 use k8s_openapi::api::core::v1::Namespace;
@@ -218,15 +217,7 @@ fn report(host: &HostContext, namespace: &str, reason: &str, message: String) {
         .namespaces
         .known()
         .and_then(|known| Some(known.get(namespace)?.uid.clone()));
-    let subject = Subject {
-        api_version: "v1".to_owned(),
-        kind: "Namespace".to_owned(),
-        key: ObjectRef {
-            namespace: String::new(),
-            name: namespace.to_owned(),
-        },
-        uid: uid.unwrap_or_default(),
-    };
+    let subject = Subject::namespace(namespace, uid.unwrap_or_default());
     host.outputs
         .publisher
         .publish(HostEvent::warning(subject, reason, message).distinct());

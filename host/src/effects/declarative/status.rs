@@ -1,13 +1,12 @@
 //! Checks the HTTP status of a declarative request, because no handler receives the response.
 
+use configurator_core::effect::throttling;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::Operation;
 use configurator_core::result::SinkResponse;
 use configurator_core::time::Timestamp;
 
-use crate::effects::endpoints::retry_after;
-
-/// Fails if the server has not executed an HTTP request. Only a refusal with `Retry-After` is retryable.
+/// Fails if the server has not executed an HTTP request. Only a request for a pause is retryable.
 pub(crate) fn check(
     operation: &Operation,
     response: &SinkResponse,
@@ -16,7 +15,7 @@ pub(crate) fn check(
     let (Operation::Http(request), Some(http)) = (operation, &response.http_response) else {
         return Ok(());
     };
-    let pause = retry_after::of_refusal(http, now);
+    let pause = throttling::pause_of(http, now);
     let kind = match http.status {
         _ if pause.is_some() => FaultKind::HttpUnavailable,
         404 | 410 if request.method == "DELETE" => return Ok(()),

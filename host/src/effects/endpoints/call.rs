@@ -70,6 +70,7 @@ impl<'a> Call<'a> {
 
     /// Sends the request. If the server refuses a token that the host can replace, sends it once more.
     pub(super) async fn run(&self) -> Result<SinkResponse, Fault> {
+        self.scope.exchange.set_left(Some(false));
         let (loaded, token) = self.prepare().await?;
         let Some(token) = token else {
             return self.send(&loaded, loaded.keys.as_ref()).await.0;
@@ -78,6 +79,7 @@ impl<'a> Call<'a> {
         if !is_refused {
             return result;
         }
+        self.scope.exchange.set_left(Some(false));
         let loaded = self.load().await?;
         let renewed = self.token(&loaded, Some(&token)).await?;
         if Arc::ptr_eq(&token, &renewed) {
@@ -161,7 +163,12 @@ impl<'a> Call<'a> {
             credentials: Some(credentials),
             ..self.scope.clone()
         };
+        scope.exchange.set_left(None);
         let result = self.outer.sink.execute(self.operation, &scope).await;
+        if result.is_ok() {
+            // The redaction may still fail.
+            scope.exchange.set_left(Some(true));
+        }
         let http = result
             .as_ref()
             .ok()

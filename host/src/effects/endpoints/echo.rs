@@ -1,18 +1,22 @@
 //! Removes a credential from the response of a server that echoes it.
 
 use std::collections::BTreeSet;
+use std::io::Read as _;
 use std::ops::Range;
 use std::sync::Arc;
 
 use configurator_background::pause::pause_if_due;
 use configurator_core::result::HttpResponse;
+use flate2::read::MultiGzDecoder;
 use memchr::memmem;
 
 use super::escapes::Escaping;
 use crate::telemetry::redaction::{REDACTED, base64_encodings};
 
 /// The number of nested escapings that the filter sees through, such as a URL in a JSON string.
-const MAX_DEPTH: usize = 2;
+pub(super) const MAX_DEPTH: usize = 2;
+/// The maximum size of a body after decompression, in bytes. It equals that of a plain body.
+const MAX_DECOMPRESSED: usize = 4 << 20;
 
 /// The texts that reveal one credential, in lower case. An automaton for them would take megabytes for a long token.
 #[derive(PartialEq, Eq)]
@@ -55,39 +59,40 @@ impl EchoFilter {
             .headers
             .iter()
             .map(|(name, value)| name.len() + value.len());
-        (response.body.len() + headers.sum::<usize>()) * self.needles().count()
+        let body = if is_gzip(&response.body) {
+            MAX_DECOMPRESSED
+        } else {
+            response.body.len()
+        };
+        (body + headers.sum::<usize>()) * self.needles().count()
     }
 
     fn needles(&self) -> impl Iterator<Item = &String> {
         self.0.iter().flat_map(|spellings| &spellings.0)
     }
 
-    /// Redacts the headers and the body. Fails if the body is compressed.
+    /// Redacts the headers and the body, and returns whether it has found a credential. Decompresses gzip, and fails for other encodings.
     pub(super) fn redact_response(
         &self,
         mut response: HttpResponse,
-    ) -> Result<HttpResponse, &'static str> {
+    ) -> Result<(HttpResponse, bool), &'static str> {
         if self.is_empty() {
-            return Ok(response);
+            return Ok((response, false));
         }
+        let size = response.body.len();
+        decode(&mut response)?;
         let body = self.redact(&response.body);
+        let mut has_changed = body != response.body;
         for (name, value) in &mut response.headers {
-            let is_plain = ["", "identity", "chunked"]
-                .iter()
-                .any(|plain| value.eq_ignore_ascii_case(plain));
-            match name.as_str() {
-                "content-encoding" | "transfer-encoding" if !is_plain && !body.is_empty() => {
-                    return Err(
-                        "the response is compressed, so the host cannot remove the credential from it; make the server honor `Accept-Encoding: identity`",
-                    );
-                }
-                "content-length" if body.len() != response.body.len() => {
-                    *value = body.len().to_string()
-                }
-                _ => (*name, *value) = (self.redact_text(name), self.redact_text(value)),
+            if name == "content-length" && body.len() != size {
+                *value = body.len().to_string();
+            }
+            for text in [name, value] {
+                let clean = self.redact_text(text);
+                has_changed |= std::mem::replace(text, clean) != *text;
             }
         }
-        Ok(HttpResponse { body, ..response })
+        Ok((HttpResponse { body, ..response }, has_changed))
     }
 
     pub(super) fn redact_text(&self, text: &str) -> String {
@@ -126,6 +131,46 @@ impl EchoFilter {
         }
         all
     }
+}
+
+fn is_gzip(body: &[u8]) -> bool {
+    body.starts_with(&[0x1f, 0x8b])
+}
+
+/// Undoes the encodings of a body. S3 repeats what an upload has claimed, so a body that is marked as gzip may be plain.
+fn decode(response: &mut HttpResponse) -> Result<(), &'static str> {
+    let is_encoding = |name: &str| matches!(name, "content-encoding" | "transfer-encoding");
+    let headers = response
+        .headers
+        .iter()
+        .filter(|(name, _)| is_encoding(name));
+    let mut has_decoded = false;
+    for encoding in headers.flat_map(|(_, value)| value.split(',')) {
+        match &*encoding.trim().to_ascii_lowercase() {
+            "gzip" | "x-gzip" if is_gzip(&response.body) => {
+                let mut plain = Vec::new();
+                let mut decoder =
+                    MultiGzDecoder::new(&response.body[..]).take(MAX_DECOMPRESSED as u64 + 1);
+                (std::io::copy(&mut decoder, &mut plain))
+                    .map_err(|_| "the response is marked as gzip, but is damaged")?;
+                if plain.len() > MAX_DECOMPRESSED {
+                    return Err("the response has more than 4 MiB after decompression");
+                }
+                (response.body, has_decoded) = (plain, true);
+            }
+            "" | "identity" | "chunked" | "aws-chunked" | "gzip" | "x-gzip" => {}
+            _ if response.body.is_empty() => {}
+            _ => {
+                return Err(
+                    "the response is compressed, so the host cannot remove the credential from it; make the server use gzip, or honor `Accept-Encoding: identity`",
+                );
+            }
+        }
+    }
+    response
+        .headers
+        .retain(|(name, _)| !(has_decoded && is_encoding(name)));
+    Ok(())
 }
 
 /// Adds matches, and joins those that overlap.
@@ -180,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn a_binary_body_keeps_a_correct_length_and_a_compressed_one_is_refused() {
+    fn a_binary_body_keeps_a_correct_length_and_only_gzip_is_decompressed() {
         let response = |name: &str, value: &str, body: &[u8]| HttpResponse {
             status: 200,
             headers: vec![(name.into(), value.into())],
@@ -188,9 +233,25 @@ mod tests {
         };
         assert_eq!(
             filter().redact_response(response("content-length", "10", b"\xff/a+b&c d=")),
-            Ok(response("content-length", "11", b"\xff[redacted]"))
+            Ok((response("content-length", "11", b"\xff[redacted]"), true))
         );
-        let compressed = response("content-encoding", "gzip", b"x");
+        let read = |body: &[u8]| {
+            let mut packed = Vec::new();
+            flate2::read::GzEncoder::new(body, flate2::Compression::fast())
+                .read_to_end(&mut packed)
+                .unwrap();
+            let read = filter().redact_response(response("content-encoding", "gzip", &packed));
+            read.map(|(response, has_changed)| (response.headers.len(), response.body, has_changed))
+        };
+        assert_eq!(read(b"/a+b&c d="), Ok((0, b"[redacted]".to_vec(), true)));
+        assert_eq!(read(b"plain"), Ok((0, b"plain".to_vec(), false)));
+        assert!(read(&vec![0; MAX_DECOMPRESSED + 1]).is_err());
+        let marked = response("content-encoding", "gzip", b"plain");
+        assert_eq!(
+            filter().redact_response(marked.clone()),
+            Ok((marked, false))
+        );
+        let compressed = response("content-encoding", "br", b"x");
         assert!(filter().redact_response(compressed.clone()).is_err());
         assert!(EchoFilter(Vec::new()).redact_response(compressed).is_ok());
     }

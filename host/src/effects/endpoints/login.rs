@@ -1,4 +1,4 @@
-//! Obtains access tokens and temporary keys. No message quotes the body of a token server's response, which may echo a secret.
+//! Obtains access tokens and temporary keys. A token server's response may echo a secret, so no message quotes it unredacted.
 
 mod account_token;
 mod oauth;
@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::capability::host_of;
+use configurator_core::effect::throttling;
 use configurator_core::endpoint::login::{AwsKeys, SigV4};
 use configurator_core::endpoint::{Endpoint, Login};
 use configurator_core::fault::{Fault, FaultKind};
@@ -20,7 +21,6 @@ use oauth2::url::form_urlencoded::byte_serialize;
 
 pub(super) use self::account_token::check_permission;
 use super::echo::Spellings;
-use super::retry_after;
 use super::sigv4::Keys;
 use crate::sinks::credentials::Credentials;
 use crate::sinks::{Scope, Sink};
@@ -71,10 +71,14 @@ impl Token {
         }
     }
 
-    /// Returns whether the server has refused the token, and so has not executed the request.
+    /// Returns whether the server has refused the token, and so has not executed the request. After a 403, a new token may have the rights
+    /// that were granted meanwhile.
     pub(super) fn is_refused_by(&self, method: &str, response: &HttpResponse) -> bool {
         response.status == 401
-            || (matches!(self, Self::Aws(_)) && Keys::are_refused_by(method, response))
+            || match self {
+                Self::Bearer(_) => response.status == 403 && !throttling::is_throttled(response),
+                Self::Aws(_) => Keys::are_refused_by(method, response),
+            }
     }
 }
 
@@ -174,7 +178,7 @@ fn refusal(url: &str, response: &HttpResponse, code: &str, known: &[(&str, &str)
     };
     let host = host_of(url).unwrap_or_default();
     unavailable(format!("{host} responded with {status}{rest}"))
-        .with_retry_after(retry_after::of(response, SystemClock.now()))
+        .with_retry_after(throttling::retry_after(response, SystemClock.now()))
 }
 
 /// Returns whether an issued value fits into a header.

@@ -7,7 +7,7 @@ mod escapes;
 mod history;
 mod login;
 pub(crate) mod pacing;
-pub(crate) mod retry_after;
+pub(crate) mod placeholder;
 mod secrets;
 mod sessions;
 mod sigv4;
@@ -21,13 +21,15 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::{ObjectRef, Operation};
 use configurator_core::result::SinkResponse;
-use kube::Client;
+use k8s_openapi::api::core::v1::{Namespace, Secret};
+use kube::{Api, Client};
 
 use self::cache::CredentialCache;
 use self::call::Call;
 use self::echo::EchoFilter;
 use self::history::CredentialHistory;
 use self::sessions::Sessions;
+use crate::cluster::impersonation::acting_as;
 use crate::sinks::{Scope, Sink};
 
 /// The innermost wrapper of the HTTP sink. No other part of the host sees a credential or an unfiltered response.
@@ -78,6 +80,42 @@ impl EndpointSink {
         }
     }
 
+    /// Returns the Secret that an endpoint lacks for good, because its namespace is being deleted. Also returns the uid of that Namespace.
+    pub(crate) async fn vanished_secret(
+        &self,
+        operation: &AuthorizedOperation,
+        scope: &Scope,
+        namespace: &str,
+    ) -> Option<(ObjectRef, String)> {
+        let endpoint = &operation.endpoint()?.endpoint;
+        let secrets = Vec::from_iter(
+            endpoint
+                .secrets()
+                .filter(|secret| secret.namespace == namespace),
+        );
+        if secrets.is_empty() || self.cache.get(endpoint, scope).await.is_ok() {
+            return None;
+        }
+        let found = Api::<Namespace>::all(self.client.clone())
+            .get_metadata_opt(namespace)
+            .await
+            .ok()?;
+        let Some(found) = found.map(|found| found.metadata) else {
+            return Some(((*secrets.first()?).clone(), String::new()));
+        };
+        found.deletion_timestamp?;
+        let api = Api::<Secret>::namespaced(
+            acting_as(&self.client, scope.service_account.as_ref()),
+            namespace,
+        );
+        for secret in secrets {
+            if api.get_metadata_opt(&secret.name).await.ok()?.is_none() {
+                return Some((secret.clone(), found.uid.unwrap_or_default()));
+            }
+        }
+        None
+    }
+
     async fn redact(
         &self,
         result: Result<SinkResponse, Fault>,
@@ -101,7 +139,11 @@ impl EndpointSink {
             let redacted = redacting
                 .await
                 .map_err(|error| generic(&error.to_string()))?;
-            response.http_response = Some(redacted.map_err(generic)?);
+            let (http, has_changed) = redacted.map_err(generic)?;
+            if has_changed {
+                scope.exchange.mark_redacted();
+            }
+            response.http_response = Some(http);
         }
         Ok(response)
     }

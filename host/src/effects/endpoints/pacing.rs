@@ -9,6 +9,7 @@ use std::time::Duration;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::backoff::RetryPolicy;
 use configurator_core::capability::host_of;
+use configurator_core::effect::throttling;
 use configurator_core::endpoint::{Endpoint, RateLimit};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::parking::Server;
@@ -17,7 +18,6 @@ use configurator_core::result::SinkResponse;
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 
-use super::retry_after;
 use crate::clock::Clock;
 
 /// The longest wait for which a run keeps its slot. For a longer one, the run parks.
@@ -117,7 +117,7 @@ impl Pacer {
         retry: &RetryPolicy,
     ) {
         if let (Some(call), Some(http)) = (operation.endpoint(), &response.http_response)
-            && let Some(pause) = retry_after::of_refusal(http, clock.now())
+            && let Some(pause) = throttling::pause_of(http, clock.now())
         {
             let key = (operation.server(), host_of(&call.endpoint.url));
             self.pauses

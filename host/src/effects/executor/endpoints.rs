@@ -12,6 +12,7 @@ use super::declarative::{deleted_owner, may_refuse};
 use super::{Executor, IdempotencyKeys, SendContext, scope};
 use crate::effects::endpoints::EndpointSink;
 use crate::effects::endpoints::pacing::{Admission, PATIENCE, Sender};
+use crate::effects::slow_servers::{BusyServers, Turns};
 use crate::shards::Permit;
 use crate::sinks::response_budget::RunResponses;
 
@@ -40,7 +41,8 @@ impl Executor {
             }
             self.declarative.pacer().admit(operation, sender).await
         };
-        unless_in_the_way(waiting, sending.responses, sending.permit).await
+        self.unless_in_the_way(waiting, sending.responses, sending.permit)
+            .await
     }
 
     /// Fails if a request of the plan would have to wait long, or if its login fails and would end the run. A leaf with `once` checks this
@@ -75,30 +77,56 @@ impl Executor {
         }
         Ok(())
     }
-}
 
-/// Ends a wait that holds up the handover of a shard, or keeps the reserve of memory that all Configurators share.
-async fn unless_in_the_way(
-    waiting: impl Future<Output = Result<(), Fault>>,
-    responses: &RunResponses,
-    permit: Option<&Permit>,
-) -> Result<(), Fault> {
-    let handover = async {
-        permit?.overdue().await;
-        Some(())
-    };
-    let reserve = async {
-        responses.wait_for_reserve().await;
-        tokio::time::sleep(PATIENCE).await;
-    };
-    let reason = tokio::select! {
-        biased;
-        admitted = waiting => return admitted,
-        Some(()) = handover => "the object moves to another host",
-        () = reserve => "the host's response_memory is too low to wait for the endpoint",
-    };
-    Err(Fault::new(
-        FaultKind::HttpUnavailable,
-        format!("the request was not sent, because {reason}"),
-    ))
+    /// Waits for the turns of slow servers, unless the worker ends.
+    pub(crate) async fn await_turns(&self, busy: BusyServers, run: &Run) -> Result<Turns, Fault> {
+        let message = "the request was not sent, because the Configurator stops or changes";
+        let turns = self.stop.run_until_cancelled(busy.wait(run)).await;
+        turns.unwrap_or_else(|| Err(Fault::new(FaultKind::HttpUnavailable, message)))
+    }
+
+    /// Returns the plan in which each request that lacks its credential is refused, or `None` if there is no such request.
+    pub(crate) async fn refuse_without_credentials(&self, plan: &Plan, run: &Run) -> Option<Plan> {
+        let (sink, mut refused) = (self.endpoints.as_ref()?, None);
+        for (index, step) in plan.steps.iter().enumerate() {
+            if let (PlannedAction::Send(operation), false) =
+                (&step.action, step.request.is_declarative)
+                && operation.endpoint().is_some()
+                && let Err(fault) = sink
+                    .prepare(operation, &scope(step, run, &IdempotencyKeys::new()))
+                    .await
+            {
+                let plan: &mut Plan = refused.get_or_insert_with(|| plan.clone());
+                plan.steps.get_mut(index)?.action = PlannedAction::Refuse(fault);
+            }
+        }
+        refused
+    }
+
+    /// Ends a wait that holds up the handover of a shard, or keeps the reserve of memory that all Configurators share.
+    pub(crate) async fn unless_in_the_way<T>(
+        &self,
+        waiting: impl Future<Output = Result<T, Fault>>,
+        responses: &RunResponses,
+        permit: Option<&Permit>,
+    ) -> Result<T, Fault> {
+        let handover = async {
+            permit?.overdue().await;
+            Some(())
+        };
+        let reserve = async {
+            responses.wait_for_reserve().await;
+            tokio::time::sleep(PATIENCE).await;
+        };
+        let reason = tokio::select! {
+            biased;
+            admitted = waiting => return admitted,
+            Some(()) = handover => "the object moves to another host",
+            () = reserve => "the host's response_memory is too low to wait for the endpoint",
+        };
+        Err(Fault::new(
+            FaultKind::HttpUnavailable,
+            format!("the request was not sent, because {reason}"),
+        ))
+    }
 }

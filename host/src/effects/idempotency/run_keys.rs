@@ -88,7 +88,7 @@ impl Effects {
         }
         let trigger = Trigger::of(run, member, module.digest().hex().as_bytes());
         let prefix = format!("{}{}/{}/", self.prefix, member.uid, trigger.scope);
-        let records = self.store.scan(&prefix).await?;
+        let records = self.scan(&member.uid, &prefix).await?;
         let find = |name: &str| {
             records
                 .iter()
@@ -97,7 +97,7 @@ impl Effects {
         let cause = find(CAUSE)
             .and_then(|(_, text)| serde_json::from_str::<CauseRecord>(text).ok())
             .filter(|record| trigger.is_same(&record.trigger, record.scheduled_at));
-        let stored = find(RANDOM).filter(|(key, _)| !self.is_completed(&member.uid, key));
+        let stored = find(RANDOM);
         let (Some(record), Some((key, sealed))) = (cause, stored) else {
             return Ok(None);
         };
@@ -128,14 +128,16 @@ impl Effects {
         for (uid, object) in &mut known.objects {
             let key = format!("{}{RANDOM}", object.prefix);
             let purpose = purpose(run, &key, &object.cause);
-            let stored = object.pending.get(&key);
+            let stored = object.entries.get(&key);
             if stored.and_then(|sealed| open(cipher, &purpose, sealed)) != Some(chosen.used) {
                 let sealed = cipher
                     .seal(&purpose, &chosen.used.0)
                     .map_err(|error| store_fault(&error))?;
-                let discarded = std::mem::take(&mut object.pending).into_keys();
-                self.remember(uid, |memory| memory.completed.extend(discarded));
-                object.pending.insert(key.clone(), sealed.clone());
+                let discarded =
+                    (object.entries).extract_if(.., |key, _| !key.ends_with(super::writes::LAST));
+                let discarded = Vec::from_iter(discarded.map(|(key, _)| (key, None)));
+                self.remember(uid, |memory| memory.unwritten.extend(discarded));
+                object.entries.insert(key.clone(), sealed.clone());
                 writes.push(Write::Put(key.clone(), sealed));
             }
             let entry = StoredKey {
@@ -156,7 +158,7 @@ impl Effects {
         let mut ended = Vec::new();
         let mut end = |uid: &str, memory: &mut ObjectMemory| {
             if let Some(StoredKey { record, .. }) = memory.run_key.take() {
-                memory.completed.insert(record.clone());
+                memory.unwritten.insert(record.clone(), None);
                 ended.push((uid.to_owned(), record));
             }
         };
@@ -184,7 +186,9 @@ impl Effects {
         if let Err(fault) = self.store.write(deletes.collect(), fences).await {
             tracing::warn!(target: "configurator_host::idempotency::run_keys", %fault, "the random key of a finished run could not be removed from the config store; the host retries when it stores the next requests");
         } else {
-            self.record_removed(&ended);
+            for (uid, key) in &ended {
+                self.remember(uid, |memory| memory.unwritten.remove(key));
+            }
         }
     }
 }

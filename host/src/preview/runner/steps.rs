@@ -106,6 +106,8 @@ impl Performer for PreviewRun<'_> {
         let sending = SendContext {
             run: self.run,
             keys: &IdempotencyKeys::new(),
+            turns: &crate::effects::slow_servers::Turns::default(),
+            findings: &parking_lot::Mutex::default(),
             responses: &self.responses,
             redactor: &self.redactor,
             permit: None,

@@ -16,6 +16,7 @@ use tracing::Instrument as _;
 use super::Driver;
 use super::held_log::HeldLog;
 use crate::effects::call_mode::CallMode;
+use crate::effects::endpoints::placeholder;
 use crate::records::random_keys::{self, RunKey};
 use crate::telemetry::call_report::{log_sink, log_trap};
 use crate::telemetry::redaction::Source;
@@ -135,6 +136,12 @@ impl Driver {
             result = Box::pin(self.redact_result(result)).await;
         }
         context.observer.after_call(&self.run, call, &result);
+        if let Ok(output) = &result
+            && self.run.has_redacted_answer()
+            && let Err(fault) = placeholder::check(output)
+        {
+            return self.run.refuse_output(fault);
+        }
         self.run.on_call(result, context.clock.now())
     }
 

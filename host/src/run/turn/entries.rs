@@ -16,13 +16,14 @@ use configurator_core::pipeline::{HandlerName, HandlerRef};
 use configurator_core::run::{Pause, Run, RunEnd, RunMember, RunOutcome, RunStart, Step};
 use configurator_guest::module::Module;
 use futures::FutureExt as _;
-use futures::future::abortable;
+use futures::future::Abortable;
 
 use super::memory::{MachineMemory, ParkReason, ParkedEntry};
 use super::set_claims::SetClaim;
 use super::upkeep::UPKEEP;
 use super::{LeafEnd, MachineRun, REMEDY, TurnEnd, await_while_polling_leaves};
 use crate::run::driver::{LeafContext, drive};
+use crate::run::interruption::Interruption;
 
 impl MachineRun {
     /// Records the module that the phase starts with, if its entries are pinned to it. Replaces a pin to a module that was rolled back.
@@ -165,7 +166,9 @@ impl MachineRun {
         run.set_origins([self.origin.clone()]);
         run.add_known_secrets(&self.memory.secrets);
         let token = run.token();
+        let (abort, registration) = Interruption::new();
         let machine = Some(LeafContext {
+            interruption: abort.clone(),
             is_being_deleted: self.is_being_deleted,
             gate: self.gate.clone(),
             status: self.memory.status.clone(),
@@ -180,7 +183,7 @@ impl MachineRun {
             machine,
             self.slot.enter(),
         );
-        let (driving, abort) = abortable(driving);
+        let driving = Abortable::new(driving, registration);
         if let Some(token) = token {
             self.aborts.insert(token, abort);
         }
@@ -256,7 +259,7 @@ impl MachineRun {
     /// Drops the entry with this token.
     pub(super) fn abandon(&mut self, token: u64) {
         if let Some(abort) = self.aborts.remove(&token) {
-            abort.abort();
+            abort.stop(self.is_being_deleted);
         }
         let has_token = |run: &Run| run.token() == Some(token);
         self.memory.parked.retain(|parked| !has_token(&parked.run));

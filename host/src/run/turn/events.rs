@@ -4,6 +4,7 @@
 
 use configurator_core::machine::action::{Action, MachineNotice};
 use configurator_core::machine::apply::deadline;
+use configurator_core::machine::command::Verb;
 use configurator_core::machine::event::Event;
 use configurator_core::time::Timestamp;
 use futures::StreamExt as _;
@@ -79,6 +80,9 @@ impl MachineRun {
                         let notice = MachineNotice::CommandDone { uid };
                         self.memory.pending.push_back(Action::Notify(notice));
                         continue;
+                    }
+                    if let Verb::Resume(_) | Verb::Restart = command.verb {
+                        self.context.effects.note_resume(&self.member.uid);
                     }
                     Event::Command(command)
                 }

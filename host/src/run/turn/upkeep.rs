@@ -8,7 +8,7 @@ use configurator_core::machine::action::{Entry, Role};
 use configurator_core::plan::Failure;
 use configurator_core::run::{Finish, Run, RunEnd, RunOutcome, RunStart};
 use futures::FutureExt as _;
-use futures::future::abortable;
+use futures::future::Abortable;
 
 use super::failures::end_by_failure;
 use super::memory::{ParkReason, ParkedEntry};
@@ -66,7 +66,8 @@ impl MachineRun {
                 .await;
             LeafEnd::Inspected(inspected.err().map(Box::new))
         };
-        let (inspecting, abort) = abortable(inspecting);
+        let (abort, registration) = crate::run::interruption::Interruption::new();
+        let inspecting = Abortable::new(inspecting, registration);
         self.aborts.insert(UPKEEP, abort);
         self.leaves.push(inspecting.map(Result::ok).boxed());
     }

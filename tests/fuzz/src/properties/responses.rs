@@ -8,8 +8,6 @@ use configurator_core::time::Timestamp;
 use jiff::fmt::rfc2822::DateTimePrinter;
 use serde_json::{Value, json};
 
-use crate::retry_after;
-
 /// Checks an input as a log, and as the value of the header.
 pub fn check(input: &[u8]) {
     for limit in [1, 4, 16] {
@@ -45,5 +43,5 @@ fn wait_of(header: &str) -> Option<Duration> {
         headers: vec![("retry-after".to_owned(), header.to_owned())],
         body: Vec::new(),
     };
-    retry_after::of(&response, Timestamp::from_millis(0))
+    configurator_core::effect::throttling::retry_after(&response, Timestamp::from_millis(0))
 }

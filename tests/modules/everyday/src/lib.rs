@@ -6,14 +6,22 @@ use configurator_sdk::{
     Accepts, Cluster, Handler, HandlerError, Input, Output, Trigger, reconciler,
 };
 
+use crate::account::{account, close, listing, look, make, rewrite};
 use crate::site::Site;
 
+mod account;
 mod reach;
 mod site;
 
 configurator_sdk::module! {
     handlers: [
         reconciler!(reconcile),
+        reconciler!(account),
+        reconciler!(close),
+        reconciler!(listing),
+        reconciler!(rewrite),
+        reconciler!(look),
+        reconciler!(make),
         Handler::new("read", read).accepts(Accepts::Either),
         Handler::new("write", write).accepts(Accepts::Either),
         Handler::new("clean", clean).accepts(Accepts::Either),

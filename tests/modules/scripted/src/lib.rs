@@ -5,7 +5,8 @@
 //! every string of a script, the handler replaces `{name}`, `{namespace}`, `{uid}`, `{event}`, `{run}`, `{attempt}`, `{entry}`, `{cause}`,
 //! `{results}`, `{last}`, `{outputs}`, `{args}`, `{parameter}`, `{now}` and `{seed}` with the call's input. It replaces `{calls}` with the
 //! number of earlier calls that the instance has served. `{trigger}` is the kind of the trigger, `{tick}` its time, and `{dependency}` the
-//! name of its object. `{triggers}` lists the kinds for a batch. `{lastTick}` is the latest tick.
+//! name of its object. `{triggers}` lists the kinds for a batch. `{lastTick}` is the latest tick. `{storableResults}` has `[hidden]` in
+//! place of `[redacted]`, which the host refuses to write.
 
 mod desired;
 mod misbehavior;

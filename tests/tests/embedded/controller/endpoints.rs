@@ -145,8 +145,7 @@ impl Server {
         ]);
         spec["capabilities"]["http"] = json!([{"hosts": [self.address], "methods": ["GET"]}]);
         spec["chain"] = json!({"phases": [{"name": "root"}, {"name": "store", "handler": "root"}]});
-        spec["parameters"]["store"] =
-            json!({"requests": [{"name": "put", "put": {"key": "results", "value": "{results}"}}]});
+        spec["parameters"]["store"] = json!({"requests": [{"name": "put", "put": {"key": "results", "value": "{storableResults}"}}]});
         caller
     }
 }
@@ -158,7 +157,8 @@ async fn results(world: &World) -> Result<Vec<String>> {
             Ok(!world.keys().await?.is_empty())
         })
         .await?;
-    let results: Vec<Value> = serde_json::from_str(&world.keys().await?[0].1)?;
+    let results: Vec<Value> =
+        serde_json::from_str(&world.keys().await?[0].1.replace("[hidden]", "[redacted]"))?;
     let mut lines: Vec<String> = results
         .iter()
         .map(|result| {

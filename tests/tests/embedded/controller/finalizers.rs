@@ -150,7 +150,10 @@ async fn a_change_from_finalizer_to_ledger_releases_the_objects() -> Result<()> 
             Ok(maps.get("web").await?.finalizers().is_empty())
         })
         .await?;
+    // The Configurator keeps its own finalizer as long as it has cleanups.
     let api: Api<ClusterConfigurator> = Api::all(world.client.clone());
+    configurator["spec"]["deletion"] = json!({"by": "Ledger"});
+    world.apply(&configurator).await?;
     world
         .until("the Configurator is released", || async {
             Ok(api.get("holds").await?.finalizers().is_empty())

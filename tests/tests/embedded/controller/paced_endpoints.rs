@@ -119,7 +119,7 @@ async fn retry_after_pauses_all_objects_but_no_other_endpoint() -> Result<()> {
     for (first, expected) in [
         ("429-60", "0 other, 60 a"),
         ("503-99999", "0 other, 100 a"),
-        ("403-2", "2 a, 2 other"),
+        ("403-2", "1 other, 2 a"),
         ("202-60", "0 a, 0 other"),
     ] {
         let request = get("api/{name}");

@@ -40,24 +40,32 @@ on_both!(kept_members_lose_their_owner, async |scene: Scene| {
     scene.world.stop().await
 });
 
-on_both!(a_suspended_set_has_no_owner_references, async |scene: Scene| {
-    scene.apply_until_ready(json!([entry("a", "")])).await?;
-    let entry = referring(&scene, "a").await?;
-    let references = entry["object"].pointer(REFERENCES).unwrap().clone();
-    scene.owner("web", json!([entry])).await?;
-    for (is_suspended, expected) in [(false, &references), (true, &Value::Null), (false, &references)] {
-        scene.suspend("web", is_suspended).await?;
-        (scene.until_field(CONFIG_MAP, "a", REFERENCES, expected.clone())).await?;
+on_both!(
+    a_suspended_set_has_no_owner_references,
+    async |scene: Scene| {
+        scene.apply_until_ready(json!([entry("a", "")])).await?;
+        let entry = referring(&scene, "a").await?;
+        let references = entry["object"].pointer(REFERENCES).unwrap().clone();
+        scene.owner("web", json!([entry])).await?;
+        for (is_suspended, expected) in [
+            (false, &references),
+            (true, &Value::Null),
+            (false, &references),
+        ] {
+            scene.suspend("web", is_suspended).await?;
+            (scene.until_field(CONFIG_MAP, "a", REFERENCES, expected.clone())).await?;
+        }
+        scene.world.stop().await
     }
-    scene.world.stop().await
-});
+);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_account_goes_and_a_dropped_field_is_named_on_a_real_server() -> Result<()> {
     const ACCOUNT: &str = "/spec/template/spec/serviceAccountName";
     let scene = Scene::real("accounts").await?;
     for account in [json!("powerful"), Value::Null, json!("again"), json!("")] {
-        let spec = json!({"object": {"spec": {"template": {"spec": {"serviceAccountName": account}}}}});
+        let spec =
+            json!({"object": {"spec": {"template": {"spec": {"serviceAccountName": account}}}}});
         let entries = json!([merged(deployment("app", "1"), spec)]);
         scene.owner("web", entries).await?;
         let expected = if account == "" { Value::Null } else { account };
@@ -67,14 +75,21 @@ async fn an_account_goes_and_a_dropped_field_is_named_on_a_real_server() -> Resu
     gated["object"]["spec"]["template"]["spec"]["hostnameOverride"] = json!("app");
     scene.owner("web", json!([gated])).await?;
     let messages = scene.events("FieldsDropped").await?;
-    ensure!(messages[0].contains("spec/hostnameOverride"), "{messages:?}");
+    ensure!(
+        messages[0].contains("spec/hostnameOverride"),
+        "{messages:?}"
+    );
     scene.world.stop().await
 }
 
 #[tokio::test(start_paused = true)]
 async fn an_integer_that_a_server_would_round_is_refused() -> Result<()> {
     let scene = Scene::embedded("shop").await?;
-    let huge = member(super::THING, "a", json!({"spec": {"id": (1_u64 << 63) + 1}}));
+    let huge = member(
+        super::THING,
+        "a",
+        json!({"spec": {"id": (1_u64 << 63) + 1}}),
+    );
     scene.owner("web", json!([huge])).await?;
     let failure = scene.failure("web").await?;
     ensure!(failure.contains("would round"), "{failure}");

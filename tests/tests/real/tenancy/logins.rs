@@ -63,6 +63,7 @@ async fn respond(
              <Expiration>2999-01-01T00:00:00Z</Expiration></Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>"
         )),
         "/moved" => (307, String::new()),
+        "/granted-later" if login == "Bearer hunter-1" => (403, String::new()),
         _ if login == "Bearer hunter-1" => (401, String::new()),
         _ if session == "hunter+1" => (400, "<Error><Code>ExpiredToken</Code></Error>".into()),
         _ => {
@@ -154,7 +155,7 @@ impl Team {
         spec["endpoints"] = json!([endpoint]);
         spec["retry"] = json!({"maxAttempts": 1});
         spec["chain"] = json!({"phases": [{"name": "root"}, {"name": "store", "handler": "root"}]});
-        spec["parameters"]["store"] = json!({"requests": [{"name": "put", "put": {"key": format!("{name}-results"), "value": "{results}"}}]});
+        spec["parameters"]["store"] = json!({"requests": [{"name": "put", "put": {"key": format!("{name}-results"), "value": "{storableResults}"}}]});
         self.world.apply(&caller).await?;
         Ok(name)
     }
@@ -174,7 +175,8 @@ impl Team {
         self.world
             .until(&key, || async { Ok(stored().await?.is_some()) })
             .await?;
-        let results: Vec<Value> = serde_json::from_str(&stored().await?.unwrap().1)?;
+        let results: Vec<Value> =
+            serde_json::from_str(&stored().await?.unwrap().1.replace("[hidden]", "[redacted]"))?;
         Ok(results
             .iter()
             .map(|result| {
@@ -243,6 +245,12 @@ async fn a_team_logs_in_only_within_its_grants() -> Result<()> {
             ]
         );
     }
+
+    let bodies = team
+        .bodies(oauth2(&api, "token", "Header"), &[get("granted-later")])
+        .await?;
+    assert_eq!(bodies, ["Bearer [redacted]"]);
+    assert_eq!(requests.send_replace(Vec::new())[3][1], "Bearer hunter-2");
 
     assert_eq!(
         team.bodies(token("login", "shop"), &[get("a")]).await?,

@@ -41,7 +41,7 @@ impl KubernetesSink {
         else {
             return Ok(());
         };
-        let pod = self.pod_request(request, "", scope)?;
+        let pod = self.pod_request(&request.pod, "", scope)?;
         let name = self.read_field(&description, pod, "/spec/serviceAccountName", scope);
         if name.await?.as_deref().unwrap_or("default") != account {
             return Ok(());
@@ -54,7 +54,7 @@ impl KubernetesSink {
         ))
     }
 
-    async fn read_field(
+    pub(in crate::kubernetes) async fn read_field(
         &self,
         description: &str,
         outgoing: Request<Vec<u8>>,

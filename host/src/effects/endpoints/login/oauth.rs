@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 use std::convert::Infallible;
+use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::endpoint::login::OAuth2;
@@ -12,8 +13,12 @@ use oauth2::basic::BasicClient;
 use oauth2::{AuthType, ClientId, ClientSecret, Scope, TokenUrl};
 use serde_json::Value;
 
-use super::{Attempt, Issued, MAX_TOKEN, Token, is_usable, refusal, unavailable};
+use super::{Attempt, Issued, LoginSecrets, MAX_TOKEN, Token, is_usable, refusal, unavailable};
+use crate::effects::endpoints::echo::EchoFilter;
+use crate::telemetry::redaction::MIN_LENGTH;
 
+/// The number of characters of a server's explanation that a fault shows.
+const MAX_DESCRIPTION: usize = 300;
 const CHECK_CLIENT: &str =
     "check `client_id` and `client_secret` in the Secret, and `oauth2.clientAuthentication`";
 const ALLOW_GRANT: &str =
@@ -39,7 +44,29 @@ pub(super) async fn log_in(attempt: &Attempt, login: &OAuth2) -> Result<Issued, 
     let response = attempt
         .post("application/json", authorization, request.into_body())
         .await?;
-    token_of(&login.server.url, &response)
+    token_of(&login.server.url, &response).map_err(|mut fault| {
+        if let Some(description) = description_in(&response, &attempt.secrets) {
+            fault.message += &format!("; the server says: {description}");
+        }
+        fault
+    })
+}
+
+/// Returns the `error_description` of a refusal, without the client's secret. A short secret cannot be redacted, so it allows none.
+fn description_in(response: &HttpResponse, secrets: &LoginSecrets) -> Option<String> {
+    (response.status >= 400 && secrets.client.1.len() >= MIN_LENGTH).then_some(())?;
+    let body: Value =
+        serde_json::from_slice(response.body.get(..4 * MAX_TOKEN).unwrap_or(&response.body))
+            .ok()?;
+    let filter = EchoFilter(vec![Arc::new(secrets.spellings())]);
+    let description = filter.redact_text(body.get("error_description")?.as_str()?);
+    // Further lines have a trace id and a time, which would change the status with each attempt.
+    let line = description
+        .split(char::is_control)
+        .next()?
+        .split(" Trace ID:")
+        .next()?;
+    Some(format!("{line:.MAX_DESCRIPTION$}")).filter(|line| !line.is_empty())
 }
 
 /// Returns the request that the library would send. Its parser refuses common responses, such as one with `expires_in` as text.
@@ -123,6 +150,26 @@ mod tests {
                 read(200, &body).unwrap().map(|span| span.as_secs()),
                 seconds
             );
+        }
+    }
+
+    #[test]
+    fn a_description_loses_the_secret() {
+        let response = HttpResponse {
+            status: 401,
+            headers: Vec::new(),
+            body: r#"{"error_description": "the secret hunter22 has expired\r\nTrace ID: 7"}"#
+                .into(),
+        };
+        for (secret, expected) in [
+            ("hunter22", Some("the secret [redacted] has expired")),
+            ("22", None),
+        ] {
+            let secrets = LoginSecrets {
+                client: ("id".into(), secret.into()),
+                ..LoginSecrets::default()
+            };
+            assert_eq!(description_in(&response, &secrets).as_deref(), expected);
         }
     }
 

@@ -2,6 +2,7 @@
 //!
 //! These features have their own tests and dice, so that they do not change what a seed of the other tests draws.
 
+mod accounts;
 mod challenges;
 mod features;
 mod leaks;

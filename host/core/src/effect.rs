@@ -1,0 +1,315 @@
+//! The one rule for what reaches outside Kubernetes: HTTP requests and commands. `docs/explanation/guarantees.md` has it as a table.
+//!
+//! A request has a [`Repetition`], and each attempt has an [`Outcome`]. Before a write leaves, [`decide`] compares it with the last write of
+//! its name.
+
+pub mod throttling;
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::endpoint::Endpoint;
+use crate::fault::{Fault, FaultKind};
+use crate::plan::{InvalidRequest, Plan, PlannedAction, PlannedStep};
+use crate::request::{HttpRequest, Operation, Request};
+use crate::result::HttpResponse;
+use crate::time::Timestamp;
+
+/// The header with which a handler marks a request as safe to repeat. It never reaches the server.
+pub const REPEATABLE: &str = "configurator-repeatable";
+/// The text that stands for a credential in a response.
+pub const REDACTED: &str = "[redacted]";
+
+/// What the host may do with a request whose outcome is unknown.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Repetition {
+    /// Send it again. It only reads, or its handler has marked it.
+    Free,
+    /// Send it again with its key, which the server honors.
+    Keyed,
+    /// Send it again, and say that it may have happened.
+    Announced,
+    /// Wait for a person.
+    Never,
+}
+
+impl Repetition {
+    /// Returns `None` for a request that is neither HTTP nor a command.
+    #[must_use]
+    pub fn of(operation: &Operation, endpoint: Option<&Endpoint>) -> Option<Self> {
+        let honors_keys = endpoint.and_then(|endpoint| endpoint.honors_keys);
+        Some(match (operation, honors_keys) {
+            _ if is_repeatable(operation) => Self::Free,
+            (Operation::Exec(_), _) => Self::Never,
+            (Operation::Http(_), Some(true)) => Self::Keyed,
+            (Operation::Http(http), Some(false)) if !matches!(&*http.method, "PUT" | "DELETE") => {
+                Self::Never
+            }
+            (Operation::Http(_), _) => Self::Announced,
+            _ => return None,
+        })
+    }
+
+    /// Returns the request and its repetition if the step sends an HTTP request that is not repeatable.
+    #[must_use]
+    pub fn of_http_write(step: &PlannedStep) -> Option<(&HttpRequest, Self)> {
+        let (PlannedAction::Send(sent), Operation::Http(request)) =
+            (&step.action, &step.request.operation)
+        else {
+            return None;
+        };
+        let endpoint = sent.endpoint().map(|call| &*call.endpoint);
+        let repetition = Self::of(&step.request.operation, endpoint)?;
+        (repetition != Self::Free).then_some((request, repetition))
+    }
+}
+
+/// Returns whether an HTTP request or a command only reads, or has the mark.
+#[must_use]
+pub fn is_repeatable(operation: &Operation) -> bool {
+    match operation {
+        Operation::Http(request) => {
+            let is_mark = |(name, value): &(String, String)| {
+                name.eq_ignore_ascii_case(REPEATABLE) && value == "true"
+            };
+            is_safe(&request.method) || request.headers.iter().any(is_mark)
+        }
+        Operation::Exec(request) => request.repeatable,
+        _ => false,
+    }
+}
+
+/// Returns whether an HTTP method changes nothing (RFC 9110, section 9.2.1).
+#[must_use]
+pub fn is_safe(method: &str) -> bool {
+    matches!(method, "GET" | "HEAD" | "OPTIONS" | "TRACE")
+}
+
+/// Returns whether a write may have taken effect although nothing says so. `has_left` is `None` if its sink does not tell.
+#[must_use]
+pub fn is_lost(result: Result<Option<&HttpResponse>, &Fault>, has_left: Option<bool>) -> bool {
+    match result {
+        // A gateway reports that it has no answer from the server behind it.
+        Ok(response) => response.is_some_and(|response| matches!(response.status, 502 | 504)),
+        Err(fault) => has_left.unwrap_or(matches!(
+            fault.kind,
+            FaultKind::HttpUnavailable | FaultKind::OutcomeUnknown
+        )),
+    }
+}
+
+/// Makes the unknown outcome of a repeatable request an ordinary fault, which the host retries.
+#[must_use]
+pub fn retryable_if_repeatable(operation: &Operation, mut fault: Fault) -> Fault {
+    if fault.kind == FaultKind::OutcomeUnknown && is_repeatable(operation) {
+        fault.kind = FaultKind::ResourceMutation;
+    }
+    fault
+}
+
+/// What the host has learned while it sent the requests of a plan, beyond their results.
+#[derive(Debug, Clone, Default)]
+pub struct Findings {
+    /// The names of the HTTP writes whose outcome is unknown.
+    pub lost: BTreeSet<String>,
+    /// The names of a cleanup's requests whose credential has vanished with the namespace.
+    pub skipped: BTreeSet<String>,
+    /// True if the host has removed a credential from an answer.
+    pub is_redacted: bool,
+}
+
+/// The outcome of the last attempt of a write.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Outcome {
+    /// The write is on its way, or its response is lost.
+    Unknown,
+    /// The outcome is unknown, and the host has asked a person at this time.
+    Held(Timestamp),
+    /// The server has responded with an error at this time.
+    Refused(Timestamp),
+    /// The server has executed the write.
+    Succeeded,
+}
+
+impl Outcome {
+    /// Returns whether nobody knows if the write has taken effect.
+    #[must_use]
+    pub const fn is_open(self) -> bool {
+        matches!(self, Self::Unknown | Self::Held(_))
+    }
+}
+
+/// The digests that tell one write from another.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Intention {
+    /// Covers the cause of the run, and the request.
+    pub request: String,
+    /// Covers the cause of the run, and all that the run had read.
+    pub basis: String,
+}
+
+/// The last write of a name.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LastWrite {
+    /// What the handler asked for.
+    pub intention: Intention,
+    /// The number of earlier intentions under this name. It is part of the key.
+    pub generation: u32,
+    /// The outcome.
+    pub outcome: Outcome,
+}
+
+/// What the host has stored of the last write.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Stored {
+    /// True if it has the request.
+    pub has_request: bool,
+    /// True if it has the answer.
+    pub has_answer: bool,
+}
+
+/// The way to answer a write.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Decision {
+    /// Send the handler's request with the key of this generation.
+    Send(u32),
+    /// Send the stored request with its key. The two differ only in something like the time.
+    StandIn,
+    /// Send nothing, and return the stored answer.
+    Keep,
+    /// Send nothing, and fail with [`FaultKind::OutcomeUnknown`].
+    Hold,
+}
+
+/// Decides how to answer a write. `retried_at` is the time of a person's latest retry.
+#[must_use]
+pub fn decide(
+    asked: &Intention,
+    repetition: Repetition,
+    (last, stored): (&LastWrite, Stored),
+    retried_at: Option<Timestamp>,
+) -> Decision {
+    let is_same = asked.request == last.intention.request;
+    let has_same_basis = asked.basis == last.intention.basis;
+    let is_retried = |since: Timestamp| retried_at.is_some_and(|at| since <= at);
+    let is_released = matches!(last.outcome, Outcome::Held(since) if is_retried(since));
+    let next = Decision::Send(last.generation.wrapping_add(1));
+    match last.outcome {
+        open if open.is_open() && repetition == Repetition::Never && !is_released => Decision::Hold,
+        Outcome::Succeeded if stored.has_answer && (is_same || has_same_basis) => Decision::Keep,
+        // A server that honors keys may replay its error forever.
+        Outcome::Refused(since) if is_retried(since) => next,
+        _ if is_same => Decision::Send(last.generation),
+        open if open.is_open() && stored.has_request && has_same_basis => Decision::StandIn,
+        _ => next,
+    }
+}
+
+/// Returns whether a decision may repeat the effect of the last write, or be overtaken by it.
+#[must_use]
+pub fn needs_warning(decision: Decision, repetition: Repetition, last: &LastWrite) -> bool {
+    let keeps_key = match decision {
+        Decision::Send(generation) => generation == last.generation,
+        Decision::StandIn => true,
+        Decision::Keep | Decision::Hold => return false,
+    };
+    last.outcome.is_open() && !(keeps_key && repetition == Repetition::Keyed)
+}
+
+/// Returns the fault of a write that the host holds back.
+#[must_use]
+pub fn held(name: &str, operation: &Operation) -> Fault {
+    let message = format!(
+        "{operation}: an earlier request {name:?} may have taken effect, and the endpoint ignores idempotency keys; check the server, then run `configurator retry`"
+    );
+    Fault::new(FaultKind::OutcomeUnknown, message)
+}
+
+/// Refuses a write that must not be repeated, if `obstacle` names a reason why the host could not tell its attempts apart.
+pub(crate) fn check_guards(
+    plan: Plan,
+    obstacle: impl Fn(&Request) -> Option<&'static str>,
+) -> Result<Plan, InvalidRequest> {
+    for step in &plan.steps {
+        if let Some((request, Repetition::Never)) = Repetition::of_http_write(step)
+            && let Some(obstacle) = obstacle(&step.request)
+        {
+            return Err(InvalidRequest {
+                name: step.request.name.clone(),
+                reason: format!(
+                    "its endpoint ignores idempotency keys, so a {} {obstacle}",
+                    request.method
+                ),
+            });
+        }
+    }
+    Ok(plan)
+}
+
+#[cfg(test)]
+mod tests {
+    use expect_test::expect;
+
+    use super::*;
+    use crate::fixtures::at;
+
+    #[test]
+    fn each_write_has_one_decision() {
+        let intention = |request: &str, basis: &str| Intention {
+            request: request.into(),
+            basis: basis.into(),
+        };
+        let mut table = String::new();
+        for (name, outcome, retried_at) in [
+            ("unknown", Outcome::Unknown, None),
+            ("unknown, retried", Outcome::Unknown, Some(at(9))),
+            ("held, retried before", Outcome::Held(at(5)), Some(at(1))),
+            ("held, retried", Outcome::Held(at(5)), Some(at(9))),
+            ("refused", Outcome::Refused(at(5)), None),
+            ("refused, retried", Outcome::Refused(at(5)), Some(at(9))),
+            ("succeeded, retried", Outcome::Succeeded, Some(at(9))),
+        ] {
+            for repetition in [Repetition::Keyed, Repetition::Never] {
+                let last = LastWrite {
+                    intention: intention("v1", "read"),
+                    generation: 0,
+                    outcome,
+                };
+                let stored = Stored {
+                    has_request: outcome.is_open(),
+                    has_answer: outcome == Outcome::Succeeded && repetition == Repetition::Never,
+                };
+                // The same request, one with another time in it, and one that follows a change.
+                let decisions =
+                    [("v1", "new"), ("v2", "read"), ("v2", "new")].map(|(request, basis)| {
+                        decide(
+                            &intention(request, basis),
+                            repetition,
+                            (&last, stored),
+                            retried_at,
+                        )
+                    });
+                table += &format!("{name}, {repetition:?}: {decisions:?}\n");
+            }
+        }
+        expect![[r#"
+            unknown, Keyed: [Send(0), StandIn, Send(1)]
+            unknown, Never: [Hold, Hold, Hold]
+            unknown, retried, Keyed: [Send(0), StandIn, Send(1)]
+            unknown, retried, Never: [Hold, Hold, Hold]
+            held, retried before, Keyed: [Send(0), StandIn, Send(1)]
+            held, retried before, Never: [Hold, Hold, Hold]
+            held, retried, Keyed: [Send(0), StandIn, Send(1)]
+            held, retried, Never: [Send(0), StandIn, Send(1)]
+            refused, Keyed: [Send(0), Send(1), Send(1)]
+            refused, Never: [Send(0), Send(1), Send(1)]
+            refused, retried, Keyed: [Send(1), Send(1), Send(1)]
+            refused, retried, Never: [Send(1), Send(1), Send(1)]
+            succeeded, retried, Keyed: [Send(0), Send(1), Send(1)]
+            succeeded, retried, Never: [Keep, Keep, Send(1)]
+        "#]]
+        .assert_eq(&table);
+    }
+}

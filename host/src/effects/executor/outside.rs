@@ -1,0 +1,159 @@
+//! Sends a request to an HTTP server, waits for a slow write, and reports an outcome that stays unknown.
+
+use std::time::Duration;
+
+use configurator_core::authorization::AuthorizedOperation;
+use configurator_core::effect::{self, Repetition};
+use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::plan::PlannedStep;
+use configurator_core::request::{ObjectRef, Operation};
+use configurator_core::result::SinkResponse;
+use configurator_core::run::{Chain, Run};
+
+use super::{Executor, SendContext, owner};
+use crate::sinks::Scope;
+use crate::telemetry::events::{HostEvent, Subject};
+use crate::telemetry::redaction::Redactor;
+
+/// The timeout of a write that sets none. An abandoned write may still take effect, so the host waits long.
+const WRITE_TIMEOUT: Duration = Duration::from_mins(5);
+/// The time for which such a write may keep the reserve of memory, or delay the end of its worker.
+const GRACE: Duration = Duration::from_secs(30);
+
+/// Returns the timeout of a request, or `None` for the default of its sink.
+pub(super) fn timeout_of(step: &PlannedStep) -> Option<Duration> {
+    (step.request.timeout).or_else(|| Repetition::of_http_write(step).map(|_| WRITE_TIMEOUT))
+}
+
+impl Executor {
+    /// Awaits an HTTP request. A write ends early only if it is in the way of other objects.
+    pub(super) async fn exchange(
+        &self,
+        step: &PlannedStep,
+        operation: &AuthorizedOperation,
+        sending: SendContext<'_>,
+        request: impl Future<Output = Result<SinkResponse, Fault>>,
+    ) -> Result<SinkResponse, Fault> {
+        let is_write = Repetition::of_http_write(step).is_some();
+        let handover = async {
+            sending.permit.filter(|_| is_write)?.overdue().await;
+            Some(())
+        };
+        let in_the_way = async {
+            (is_write && step.request.timeout.is_none()).then_some(())?;
+            let reason = tokio::select! {
+                biased;
+                () = self.stop.cancelled() => "the Configurator stops or changes",
+                () = sending.responses.wait_for_reserve() => "the host's response_memory is too low",
+            };
+            tokio::time::sleep(GRACE).await;
+            Some(reason)
+        };
+        let reason = tokio::select! {
+            biased;
+            response = request => return response,
+            Some(()) = handover => "the object moves to another host",
+            Some(reason) = in_the_way => reason,
+            never = self.slow_servers.count_if_slow(operation, sending.turns, sending.run) => match never {},
+        };
+        let message = format!("{operation}: the host has stopped waiting, because {reason}");
+        Err(Fault::new(FaultKind::HttpUnavailable, message))
+    }
+
+    /// Adds what an HTTP request has shown to the findings of its plan.
+    pub(super) async fn review(
+        &self,
+        step: &PlannedStep,
+        (operation, scope): (&AuthorizedOperation, &Scope),
+        response: &Result<SinkResponse, Fault>,
+        sending: SendContext<'_>,
+    ) {
+        let (run, name, facts) = (sending.run, &step.request.name, scope.exchange.facts());
+        sending.findings.lock().is_redacted |= facts.is_redacted;
+        let result = response
+            .as_ref()
+            .map(|response| response.http_response.as_ref());
+        if let Some((_, repetition)) = Repetition::of_http_write(step)
+            && effect::is_lost(result, facts.has_left)
+        {
+            sending.findings.lock().lost.insert(name.clone());
+            // A machine reports the unknown outcome of a step with `once`.
+            if repetition != Repetition::Keyed && !run.has_sent_once() {
+                let hint = run.kept_post().map(|post| {
+                    format!("; a retry keeps the answer of the POST {post:?}, so mark it as `repeatable` if it only reads")
+                });
+                let rest = format!(
+                    "has no definite response, and may have taken effect{}",
+                    hint.unwrap_or_default()
+                );
+                self.warn_about_outcome(step, run, sending.redactor, &rest);
+            }
+        } else if response.is_err() && run.chain() == Chain::Deletion {
+            self.skip_without_credential(step, (operation, scope), sending)
+                .await;
+        }
+    }
+
+    /// Publishes the Event about a write that may have happened. `rest` continues a sentence about the request.
+    pub(crate) fn warn_about_outcome(
+        &self,
+        step: &PlannedStep,
+        run: &Run,
+        redactor: &Redactor,
+        rest: &str,
+    ) {
+        let (Some(publisher), Operation::Http(_)) = (&self.publisher, &step.request.operation)
+        else {
+            return;
+        };
+        let message = format!(
+            "the request {:?} ({}) {rest}",
+            step.request.name, step.request.operation
+        );
+        let is_owner = |key: &ObjectRef| step.request.of.as_ref().is_none_or(|of| of == key);
+        for member in run.members().iter().filter(|member| is_owner(&member.key)) {
+            let subject = Subject::watched(run.configurator(), &member.key, &member.uid);
+            let event = HostEvent::warning(subject, "OutcomeUnknown", message.clone());
+            publisher.emit(redactor.pass(event).map(HostEvent::distinct));
+        }
+    }
+
+    /// Gives up a request of a cleanup if its Secret has vanished with the object's namespace.
+    async fn skip_without_credential(
+        &self,
+        step: &PlannedStep,
+        (operation, scope): (&AuthorizedOperation, &Scope),
+        sending: SendContext<'_>,
+    ) {
+        let (Some(endpoints), Some(member)) = (&self.endpoints, owner(step, sending.run)) else {
+            return;
+        };
+        let configurator = sending.run.configurator();
+        let namespace = match (&*configurator.watch.group, &*configurator.watch.kind) {
+            ("", "Namespace") => &member.key.name,
+            _ => &member.key.namespace,
+        };
+        let Some((secret, uid)) = endpoints.vanished_secret(operation, scope, namespace).await
+        else {
+            return;
+        };
+        sending
+            .findings
+            .lock()
+            .skipped
+            .insert(step.request.name.clone());
+        let message = format!(
+            "{} skipped the cleanup of the {} {}: the Secret {secret} has vanished with its namespace",
+            configurator.key, configurator.watch.kind, member.key
+        );
+        let event = HostEvent::warning(
+            Subject::namespace(namespace, uid),
+            "CleanupSkipped",
+            message,
+        );
+        tracing::warn!(target: "configurator_host::executor::outside", configurator = %configurator.key, object = %member.key, "a cleanup is skipped, because its Secret has vanished with the namespace");
+        if let Some(publisher) = &self.publisher {
+            publisher.emit(sending.redactor.pass(event).map(HostEvent::distinct));
+        }
+    }
+}

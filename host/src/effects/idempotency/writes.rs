@@ -1,0 +1,535 @@
+//! Applies the [rule for effects](configurator_core::effect) to the HTTP writes of a plan, and stores what the next attempt must know.
+
+use configurator_core::digest::digest_of;
+use configurator_core::effect::{
+    self, Decision, Findings, Intention, LastWrite, Outcome, Repetition, Stored,
+};
+use configurator_core::fault::Fault;
+use configurator_core::layers::Write;
+use configurator_core::machine::action::Role;
+use configurator_core::plan::{Plan, PlannedAction, PlannedStep};
+use configurator_core::request::{HttpRequest, Operation, SinkName};
+use configurator_core::result::{HttpResponse, RequestResult};
+use configurator_core::run::{Chain, Run, RunMember};
+use configurator_core::time::Timestamp;
+use configurator_core::trigger::Trigger;
+use configurator_guest::module::Module;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use super::{Effects, ObjectEffects, RunEffects, cipher_of, prefix_of, store_fault};
+use crate::effects::executor::IdempotencyKeys;
+use crate::records::seal::StateKey;
+use crate::sinks::cipher::Cipher;
+use crate::sinks::configstore::Fence;
+
+/// The end of the store key of a [`WriteRecord`].
+pub(super) const LAST: &str = ".last";
+/// The header that carries the key.
+const HEADER: &str = "idempotency-key";
+/// The headers that are no part of an intention. A credential may expire, and the length follows from the body.
+const INCIDENTAL: [&str; 4] = [
+    "authorization",
+    "content-length",
+    "cookie",
+    "proxy-authorization",
+];
+/// The largest request or answer that the host stores, in bytes before sealing.
+const MAX_STORED: usize = 512 << 10;
+
+/// The stored form of the last write of a name.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct WriteRecord {
+    last: LastWrite,
+    /// The idempotency key. It shows whether the stored request belongs to this record.
+    key: String,
+    /// True if the write has [`Repetition::Never`].
+    is_guarded: bool,
+    /// The sealed [`Answer`] of a guarded write, until its run succeeds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    answer: Option<String>,
+}
+
+/// A response, and whether the host may have redacted it.
+type Answer = (HttpResponse, bool);
+
+impl WriteRecord {
+    /// Reads an entry of the store. Returns `None` for any other kind of entry.
+    pub(super) fn at(key: &str, text: &str) -> Option<Self> {
+        key.ends_with(LAST)
+            .then(|| serde_json::from_str(text).ok())?
+    }
+
+    pub(super) const fn is_open(&self) -> bool {
+        self.last.outcome.is_open()
+    }
+
+    /// Returns whether the record must outlast the cause of its run.
+    pub(super) const fn holds_back(&self) -> bool {
+        self.is_open() && self.is_guarded
+    }
+
+    fn text(&self) -> Option<String> {
+        serde_json::to_string(self).ok()
+    }
+}
+
+/// A plan after the rule has decided about its writes.
+#[derive(Default)]
+pub(crate) struct KeyedPlan {
+    /// The plan to execute. `None` if it is unchanged.
+    pub(crate) plan: Option<Plan>,
+    /// The `Idempotency-Key` of each request that has one, by name.
+    pub(crate) keys: IdempotencyKeys,
+    /// The indexes of the steps that follow a write whose outcome is unknown.
+    pub(crate) doubtful: Vec<usize>,
+    /// True if the host may have redacted a stored answer.
+    pub(crate) is_redacted: bool,
+    leaving: Vec<LeavingWrite>,
+}
+
+/// A write whose record says that it may have happened.
+struct LeavingWrite {
+    name: String,
+    uid: String,
+    place: Place,
+    record: WriteRecord,
+    /// The stored request and the record before this attempt.
+    before: [Option<String>; 2],
+}
+
+/// Where a write is stored, and what its secrets are bound to.
+struct Place {
+    request: String,
+    record: String,
+    purpose: String,
+}
+
+/// One write of a plan, with all that the rule needs.
+struct AskedWrite<'a> {
+    run: &'a Run,
+    step: &'a PlannedStep,
+    request: &'a HttpRequest,
+    repetition: Repetition,
+    place: Place,
+    basis: String,
+    state_key: &'a StateKey,
+    cipher: &'a Cipher,
+}
+
+impl Effects {
+    /// Decides about the HTTP writes of a plan. Before it returns, it stores that each may have happened. The caller must then call
+    /// [`settle`](Self::settle), whether or not it sends them.
+    ///
+    /// # Errors
+    /// Fails if a store is unavailable. The caller must then send nothing.
+    pub(crate) async fn assign_keys(
+        &self,
+        plan: &Plan,
+        run: &Run,
+        module: &Module,
+        known: &mut RunEffects,
+        fences: &[Fence],
+    ) -> Result<KeyedPlan, Fault> {
+        let mut keyed = KeyedPlan::default();
+        let requests = Vec::from_iter(tracked_writes(plan, run));
+        if requests.is_empty() {
+            return Ok(keyed);
+        }
+        let state_key = self.key.get().await?;
+        let cipher = &cipher_of(state_key);
+        let members = (requests.iter()).flat_map(|(_, step, ..)| members_of(step, run));
+        let module = module.digest().hex();
+        let mut writes =
+            (self.load_missing(run, members, module.as_bytes(), known, fences)).await?;
+        writes.extend(self.store_run_key(run, cipher, known)?);
+        let numbers = known.run_key.map(|key| key.used.0).unwrap_or_default();
+        for (index, step, request, repetition) in requests {
+            let members = members_of(step, run);
+            let cause = known.cause_of(members, &self.origins);
+            let Some(RunMember { uid, .. }) = members.first() else {
+                continue;
+            };
+            let Some(object) = known.objects.get_mut(uid) else {
+                continue;
+            };
+            let place = self.place_of(run, &step.request.name, (uid, &object.prefix), &cause);
+            let basis = ["basis", &place.purpose, &module, &run.basis(members)]
+                .map(str::as_bytes)
+                .concat();
+            let asked = AskedWrite {
+                basis: state_key.seal(&[&basis, &numbers]),
+                run,
+                step,
+                request,
+                repetition,
+                place,
+                state_key,
+                cipher,
+            };
+            let times = (self.clock.now(), self.retried_at(uid));
+            if let Some(replaced) =
+                asked.answer((index, uid), object, times, &mut keyed, &mut writes)?
+                && let Some(step) =
+                    (keyed.plan.get_or_insert_with(|| plan.clone()).steps).get_mut(index)
+            {
+                *step = replaced;
+            }
+        }
+        if let Err(fault) = self.write(writes, known, fences).await {
+            // The store may have taken the records, although nothing will leave.
+            self.record_outcomes(&keyed, &[], &Findings::default(), cipher, known);
+            return Err(fault);
+        }
+        Ok(keyed)
+    }
+
+    fn place_of(&self, run: &Run, name: &str, (uid, prefix): (&str, &str), cause: &str) -> Place {
+        let entry = run.entry_id();
+        let number = entry.number.to_string();
+        let request = format!(
+            "{prefix}{}",
+            digest_of([entry.phase, &number, name].map(str::as_bytes))
+        );
+        let (current, origin) = (self.origins.current(uid), self.origins.of(uid));
+        let first = request.replacen(&prefix_of(&current), &prefix_of(&origin), 1);
+        Place {
+            // An unknown outcome also concerns the next entry of a leaf.
+            record: format!(
+                "{prefix}{}{LAST}",
+                digest_of([entry.phase, name].map(str::as_bytes))
+            ),
+            purpose: format!("{first} {cause}"),
+            request,
+        }
+    }
+
+    /// Stores the outcomes of the writes. If the store fails, the object's next write takes them along. After a crash before that, their
+    /// outcome is unknown.
+    pub(crate) async fn settle(
+        &self,
+        keyed: &KeyedPlan,
+        (results, findings): (&[RequestResult], &Findings),
+        known: &mut RunEffects,
+        fences: &[Fence],
+    ) {
+        if keyed.leaving.is_empty() {
+            return;
+        }
+        let storing = async {
+            let cipher = cipher_of(self.key.get().await?);
+            self.record_outcomes(keyed, results, findings, &cipher, known);
+            self.write(Vec::new(), known, fences).await
+        };
+        if let Err(fault) = storing.await {
+            tracing::warn!(target: "configurator_host::idempotency", %fault, "the outcomes of HTTP requests could not be stored; the host retries when it stores the next requests");
+        }
+    }
+
+    fn record_outcomes(
+        &self,
+        keyed: &KeyedPlan,
+        results: &[RequestResult],
+        findings: &Findings,
+        cipher: &Cipher,
+        known: &mut RunEffects,
+    ) {
+        for write in (keyed.leaving.iter()).filter(|write| !findings.lost.contains(&write.name)) {
+            let result = results
+                .iter()
+                .find(|result| result.request_name == write.name);
+            let texts = match result.filter(|result| result.error.is_none()) {
+                // The request has not left the host.
+                None => write.before.clone(),
+                Some(result) => {
+                    let mut record = write.record.clone();
+                    record.last.outcome = Outcome::Succeeded;
+                    match &result.http_response {
+                        Some(response) if response.status >= 400 => {
+                            record.last.outcome = Outcome::Refused(self.clock.now());
+                        }
+                        Some(response) if record.is_guarded => {
+                            let answer = (response, findings.is_redacted);
+                            record.answer =
+                                seal(cipher, &write.place.purpose, &answer).ok().flatten();
+                        }
+                        _ => {}
+                    }
+                    [None, record.text()]
+                }
+            };
+            let Some(object) = known.objects.get_mut(&write.uid) else {
+                continue;
+            };
+            for (key, text) in [&write.place.request, &write.place.record]
+                .into_iter()
+                .zip(texts)
+            {
+                if object.set(key, text.clone()).is_some() {
+                    self.remember(&write.uid, |memory| {
+                        memory.unwritten.insert(key.clone(), text)
+                    });
+                }
+            }
+        }
+    }
+
+    /// Ends what guards the writes of a run that has succeeded. Its answers go, and so does each doubt that its look-up has settled.
+    pub(crate) async fn end_guards(&self, run: &Run, known: &mut RunEffects, fences: &[Fence]) {
+        let mut endpoints = run.configurator().capabilities.endpoints.iter();
+        if !endpoints.any(|endpoint| endpoint.honors_keys == Some(false)) {
+            return;
+        }
+        // A step and a cleanup may be repeated until their end is stored, and have a cause of their own.
+        let drops_answers = run.chain() == Chain::Phases && run.role() != Some(Role::Node);
+        let ending = async {
+            for member in run.members() {
+                let scope = Trigger::of(run, member, &[]).scope;
+                let prefix = format!("{}{}/{scope}/", self.prefix, member.uid);
+                for (key, text) in self.scan(&member.uid, &prefix).await? {
+                    let Some(mut record) = WriteRecord::at(&key, &text) else {
+                        continue;
+                    };
+                    record.answer.take_if(|_| drops_answers);
+                    if record.holds_back() && run.agrees_with_server() {
+                        record.last.outcome = Outcome::Succeeded;
+                    }
+                    if let Some(changed) = record.text().filter(|changed| *changed != text) {
+                        self.remember(&member.uid, |memory| {
+                            memory.unwritten.insert(key, Some(changed))
+                        });
+                    }
+                }
+                known.objects.entry(member.uid.clone()).or_default();
+            }
+            self.write(Vec::new(), known, fences).await
+        };
+        if let Err(fault) = ending.await {
+            tracing::warn!(target: "configurator_host::idempotency", %fault, "the end of a run could not be stored; its next run may get the stored answers of its writes");
+        }
+    }
+}
+
+impl AskedWrite<'_> {
+    /// Decides about the write, and adds what must be stored to `writes`. Returns the step that replaces it, if any.
+    fn answer(
+        self,
+        (index, uid): (usize, &str),
+        object: &mut ObjectEffects,
+        (now, retried_at): (Timestamp, Option<Timestamp>),
+        keyed: &mut KeyedPlan,
+        writes: &mut Vec<Write>,
+    ) -> Result<Option<PlannedStep>, Fault> {
+        let (step, name) = (self.step, &self.step.request.name);
+        let before =
+            [&self.place.request, &self.place.record].map(|key| object.entries.get(key).cloned());
+        let [sealed_request, text] = &before;
+        let stored: Option<HttpRequest> = self.open(sealed_request.as_deref());
+        let stored = stored.map(|stored| self.with_current_headers(stored));
+        let last = (text
+            .as_ref()
+            .and_then(|text| WriteRecord::at(&self.place.record, text)))
+        .or_else(|| {
+            stored
+                .as_ref()
+                .map(|stored| self.record_of_earlier_release(stored))
+        });
+        let mut record = self.record(self.request, 0);
+        let mut replaced = None;
+        if let Some(mut last) = last {
+            let stored =
+                stored.filter(|stored| self.key_of(stored, last.last.generation) == last.key);
+            let answer: Option<Answer> = self.open(last.answer.as_deref());
+            let has = Stored {
+                has_request: stored.is_some(),
+                has_answer: answer.is_some(),
+            };
+            let decision = effect::decide(
+                &record.last.intention,
+                self.repetition,
+                (&last.last, has),
+                retried_at,
+            );
+            if effect::needs_warning(decision, self.repetition, &last.last) {
+                keyed.doubtful.push(index);
+            }
+            let with_action = |action| {
+                Ok(Some(PlannedStep {
+                    action,
+                    ..step.clone()
+                }))
+            };
+            match (decision, stored, answer) {
+                (Decision::Send(generation), ..) => record = self.record(self.request, generation),
+                (Decision::StandIn, Some(stored), _) => {
+                    record = self.record(&stored, last.last.generation);
+                    replaced = Some(stored);
+                }
+                (Decision::Keep, _, Some((response, is_redacted))) => {
+                    keyed.is_redacted |= is_redacted;
+                    return with_action(PlannedAction::Keep(result_of(name, response, now)));
+                }
+                _ => {
+                    if last.last.outcome == Outcome::Unknown {
+                        (last.last.outcome, last.is_guarded) = (Outcome::Held(now), true);
+                    }
+                    writes.extend(object.set(&self.place.record, last.text()));
+                    return with_action(PlannedAction::Refuse(effect::held(
+                        name,
+                        &step.request.operation,
+                    )));
+                }
+            }
+        }
+        if !has_own_key(self.request) {
+            keyed.keys.insert(name.clone(), record.key.clone());
+        }
+        if step.request.is_declarative {
+            // The background resends it from memory, and reports its outcome itself.
+            record.last.outcome = Outcome::Succeeded;
+            writes.extend(object.set(&self.place.record, record.text()));
+            return Ok(None);
+        }
+        if replaced.is_none() {
+            // The headers may hold a credential that expires.
+            let request = HttpRequest {
+                headers: Vec::new(),
+                ..self.request.clone()
+            };
+            let sealed = seal(self.cipher, &self.place.purpose, &request)?;
+            writes.extend(object.set(&self.place.request, sealed));
+        }
+        writes.extend(object.set(&self.place.record, record.text()));
+        let replaced =
+            replaced.map(|stored| self.run.with_operation(step, Operation::Http(stored)));
+        keyed.leaving.push(LeavingWrite {
+            name: name.clone(),
+            uid: uid.to_owned(),
+            place: self.place,
+            record,
+            before,
+        });
+        Ok(replaced)
+    }
+
+    /// Returns the record of a request that is about to leave.
+    fn record(&self, request: &HttpRequest, generation: u32) -> WriteRecord {
+        let headers = request
+            .headers
+            .iter()
+            .map(|(name, value)| (name.to_ascii_lowercase(), value));
+        let mut headers =
+            Vec::from_iter(headers.filter(|(name, _)| !INCIDENTAL.contains(&&**name)));
+        headers.sort();
+        let first_key = self.key_of(request, 0);
+        let headers = headers
+            .iter()
+            .flat_map(|(name, value)| [name.as_bytes(), value.as_bytes()]);
+        let parts = Vec::from_iter(
+            [b"request", first_key.as_bytes()]
+                .into_iter()
+                .chain(headers),
+        );
+        let intention = Intention {
+            request: self.state_key.seal(&parts),
+            basis: self.basis.clone(),
+        };
+        WriteRecord {
+            last: LastWrite {
+                intention,
+                generation,
+                outcome: Outcome::Unknown,
+            },
+            key: self.key_of(request, generation),
+            is_guarded: self.repetition == Repetition::Never,
+            answer: None,
+        }
+    }
+
+    /// An earlier release has stored only the request, so its basis is known only if the run reads nothing.
+    fn record_of_earlier_release(&self, stored: &HttpRequest) -> WriteRecord {
+        let mut record = self.record(stored, 0);
+        if self.run.has_answers() {
+            record.last.intention.basis.clear();
+        }
+        record
+    }
+
+    /// The key of generation 0 is the one that all releases derive.
+    fn key_of(&self, request: &HttpRequest, generation: u32) -> String {
+        let (body, later) = (
+            request.body.as_deref().unwrap_or_default(),
+            generation.to_be_bytes(),
+        );
+        let parts = [HEADER, &self.place.purpose, &request.method, &request.url].map(str::as_bytes);
+        let later = (generation > 0).then_some(&later[..]);
+        (self.state_key).seal(&Vec::from_iter(
+            parts.into_iter().chain([body]).chain(later),
+        ))
+    }
+
+    /// Returns a stored request with the headers of the request that the handler has just returned.
+    fn with_current_headers(&self, stored: HttpRequest) -> HttpRequest {
+        let mut headers = self.request.headers.clone();
+        headers.retain(|(name, _)| !name.eq_ignore_ascii_case("content-length"));
+        HttpRequest { headers, ..stored }
+    }
+
+    /// Returns `None` if the text was sealed for another cause or with another key.
+    fn open<T: DeserializeOwned>(&self, sealed: Option<&str>) -> Option<T> {
+        serde_json::from_slice(&self.cipher.open(&self.place.purpose, sealed?)?).ok()
+    }
+}
+
+/// Returns the writes that need a record: those without a key of the handler's, and those that must not be repeated.
+fn tracked_writes<'p>(
+    plan: &'p Plan,
+    run: &Run,
+) -> impl Iterator<Item = (usize, &'p PlannedStep, &'p HttpRequest, Repetition)> {
+    // The machine guards a step with `once`, and asks the person itself.
+    let is_once = run.is_once(plan);
+    (plan.steps.iter().enumerate()).filter_map(move |(index, step)| {
+        let (request, repetition) = match Repetition::of_http_write(step)? {
+            (request, Repetition::Never) if is_once => (request, Repetition::Announced),
+            write => write,
+        };
+        (repetition == Repetition::Never || !has_own_key(request))
+            .then_some((index, step, request, repetition))
+    })
+}
+
+fn has_own_key(request: &HttpRequest) -> bool {
+    (request.headers.iter()).any(|(name, _)| name.eq_ignore_ascii_case(HEADER))
+}
+
+/// Returns the objects on whose behalf the host sends a request.
+fn members_of<'r>(step: &PlannedStep, run: &'r Run) -> &'r [RunMember] {
+    let members = run.members();
+    match &step.request.of {
+        Some(object) => {
+            (members.iter().find(|member| member.key == *object)).map_or(&[], std::slice::from_ref)
+        }
+        None => members,
+    }
+}
+
+fn result_of(name: &str, response: HttpResponse, now: Timestamp) -> RequestResult {
+    RequestResult {
+        request_name: name.to_owned(),
+        sink: SinkName::Http,
+        is_declarative: false,
+        query_objects: Vec::new(),
+        created: now,
+        finished: Some(now),
+        error: None,
+        http_response: Some(response),
+    }
+}
+
+/// Returns `None` if the value is too large to store.
+fn seal(cipher: &Cipher, purpose: &str, value: &impl Serialize) -> Result<Option<String>, Fault> {
+    let text = serde_json::to_vec(value).map_err(|error| store_fault(&error))?;
+    let sealed = (text.len() <= MAX_STORED).then(|| cipher.seal(purpose, &text));
+    sealed.transpose().map_err(|error| store_fault(&error))
+}

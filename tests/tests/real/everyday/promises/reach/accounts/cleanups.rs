@@ -1,0 +1,96 @@
+//! No deletion leaves an account behind without saying so.
+
+use anyhow::{Result, ensure};
+use serde_json::{Value, json};
+
+use super::server::Trouble;
+use super::{NAMESPACE, SECRET, Scene};
+use crate::everyday::promises::SITE;
+use crate::everyday::{CONFIGURATOR, pass};
+use crate::sets::previewing::merged;
+
+async fn start(by: &str, changes: Value) -> Result<Scene> {
+    let deletion = json!({"deletion": {"by": by, "phases": [{"name": "close"}]}});
+    Scene::start(Value::Null, merged(changes, deletion), &[""]).await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_deleted_configurator_finishes_the_due_cleanups_and_counts_the_rest() -> Result<()> {
+    for by in ["Finalizer", "Ledger"] {
+        let scene = start(by, json!({})).await?;
+        let names = Vec::from_iter((0..8).map(|number| format!("site-{number}")));
+        for name in &names {
+            scene.site(name, json!({})).await?;
+        }
+        pass(10).await;
+        scene.server.state().lasting = Some(Trouble::Down);
+        for name in &names[2..] {
+            scene.delete(SITE, name).await?;
+        }
+        scene.delete(CONFIGURATOR, "sites").await?;
+        pass(20).await;
+        let status = scene.stage.get(CONFIGURATOR, "sites").await?["status"].to_string();
+        ensure!(
+            status.contains("cleanup of shop/site-2") && status.contains("configurator release"),
+            "{by}: {status}"
+        );
+
+        scene.server.state().lasting = None;
+        pass(90).await;
+        ensure!(
+            scene.stage.get(CONFIGURATOR, "sites").await?.is_null(),
+            "{by}"
+        );
+        ensure!(scene.server.state().users.keys().eq(&names[..2]), "{by}");
+        let events = scene.events("CleanupSkipped", "sites").await?;
+        ensure!(
+            events.concat().contains("leaves 2 objects"),
+            "{by}: {events:?}"
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_cleanup_waits_for_a_slow_creation() -> Result<()> {
+    for changes in [json!({}), super::writes::machine()] {
+        let scene = start("Finalizer", changes).await?;
+        scene.expect(&[Trouble::Slow(100)]);
+        scene.site("ada", json!({})).await?;
+        pass(10).await;
+        scene.delete(SITE, "ada").await?;
+        pass(120).await;
+        ensure!(scene.stage.get(SITE, "ada").await?.is_null() && scene.server.users("ada") == 0);
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_the_end_of_its_namespace_lets_a_missing_secret_skip_a_cleanup() -> Result<()> {
+    let scene = start("Finalizer", json!({})).await?;
+    scene.site("ada", json!({})).await?;
+    pass(10).await;
+    scene.delete(SECRET, "api").await?;
+    pass(40).await;
+    scene.site("bob", json!({})).await?;
+    scene.delete(SITE, "ada").await?;
+    pass(60).await;
+    ensure!(!scene.stage.get(SITE, "ada").await?.is_null());
+    let bob = scene.stage.get(SITE, "bob").await?;
+    ensure!(
+        bob["metadata"]["finalizers"].is_null(),
+        "nothing was sent for {bob}"
+    );
+
+    scene.delete(("v1", "Namespace"), NAMESPACE).await?;
+    pass(90).await;
+    ensure!(scene.stage.get(SITE, "ada").await?.is_null());
+    let events = scene.events("CleanupSkipped", NAMESPACE).await?;
+    ensure!(
+        events
+            .concat()
+            .contains("Site shop/ada: the Secret shop/api"),
+        "{events:?}"
+    );
+    Ok(())
+}

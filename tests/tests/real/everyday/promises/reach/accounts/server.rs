@@ -1,0 +1,224 @@
+//! A model of an outside server. It replaces the HTTP sink, so nothing reaches a network.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use configurator_core::authorization::AuthorizedOperation;
+use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::request::Operation;
+use configurator_core::result::{HttpResponse, SinkResponse};
+use configurator_host::sinks::{Scope, Sink};
+use futures::FutureExt as _;
+use futures::future::{BoxFuture, Shared};
+use tokio::time::Instant;
+
+use crate::everyday::pass;
+
+pub const TOKEN: &str = "a-long-test-token";
+
+/// What happens to a write.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub enum Trouble {
+    /// It takes effect after this many seconds, whether or not the host still waits.
+    Slow(u64),
+    /// It takes effect, and its response is lost.
+    LostResponse,
+    /// It leaves the host, and never arrives.
+    LostRequest,
+    /// It takes effect, and a gateway responds with 504.
+    Gateway,
+    /// The server responds with 500, which it replays if it honors keys.
+    Error,
+    /// The connection is refused.
+    Down,
+}
+
+#[derive(Default)]
+pub struct State {
+    pub honors_keys: bool,
+    /// The troubles of the next writes.
+    pub troubles: VecDeque<Trouble>,
+    /// The trouble of all further writes.
+    pub lasting: Option<Trouble>,
+    /// The number of creations of each user since its last deletion.
+    pub users: BTreeMap<String, usize>,
+    pub settings: BTreeMap<String, String>,
+    /// The method, the path and the key of each request, with its time.
+    pub log: Vec<(String, String, Instant)>,
+    /// The number of pages that a client may read in 30 seconds.
+    pub quota: Option<usize>,
+    pages_read: Vec<Instant>,
+    replies: BTreeMap<String, Shared<BoxFuture<'static, u16>>>,
+}
+
+#[derive(Clone, Default)]
+pub struct Server(Arc<Mutex<State>>);
+
+impl Server {
+    pub fn state(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap()
+    }
+
+    pub fn users(&self, name: &str) -> usize {
+        self.state().users.get(name).copied().unwrap_or_default()
+    }
+
+    /// Returns the keys of the requests whose method and path start with this text.
+    pub fn keys(&self, start: &str) -> Vec<String> {
+        let state = self.state();
+        let sent = state
+            .log
+            .iter()
+            .filter(|(line, ..)| line.starts_with(start));
+        sent.map(|(_, key, _)| key.clone()).collect()
+    }
+
+    fn page(&self, collection: &str, page: usize) -> HttpResponse {
+        let state = &mut *self.state();
+        state.pages_read.retain(|at| at.elapsed().as_secs() < 30);
+        if state
+            .quota
+            .is_some_and(|quota| state.pages_read.len() >= quota)
+        {
+            return response(429, "", &[("retry-after", "30")]);
+        }
+        state.pages_read.push(Instant::now());
+        let next = format!("<?page={}>; rel=next", page + 1);
+        let link = [("link", &*next)];
+        response(
+            200,
+            &format!("\"{collection}{page}\""),
+            &link[..usize::from(page < 4)],
+        )
+    }
+
+    /// Starts a write in a task of its own. Returns its status.
+    fn start(
+        &self,
+        [method, collection, name, body]: [String; 4],
+        trouble: Option<Trouble>,
+    ) -> BoxFuture<'static, u16> {
+        let server = self.clone();
+        let executing = tokio::spawn(async move {
+            match trouble {
+                Some(Trouble::Error) => return 500,
+                Some(Trouble::Slow(seconds)) => pass(seconds).await,
+                _ => {}
+            }
+            let mut state = server.state();
+            match (&*method, &*collection) {
+                ("POST", _) => *state.users.entry(name).or_default() += 1,
+                ("DELETE", _) => drop(state.users.remove(&name)),
+                _ => drop(state.settings.insert(name, body)),
+            }
+            200
+        });
+        executing.map(Result::unwrap).boxed()
+    }
+
+    async fn write(&self, request: [String; 4], scope: &Scope) -> Result<HttpResponse, Fault> {
+        let lost = || Err(Fault::new(FaultKind::HttpUnavailable, "no response"));
+        let (trouble, reply) = {
+            let state = &mut *self.state();
+            let trouble = (request[1] != "lines")
+                .then(|| state.troubles.pop_front().or(state.lasting))
+                .flatten();
+            if let Some(Trouble::Down | Trouble::LostRequest) = trouble {
+                scope
+                    .exchange
+                    .set_left(Some(trouble != Some(Trouble::Down)));
+                return lost();
+            }
+            let key = &scope.idempotency_key;
+            let known = state
+                .replies
+                .get(key)
+                .filter(|_| state.honors_keys && !key.is_empty())
+                .cloned();
+            let reply = known.unwrap_or_else(|| self.start(request, trouble).shared());
+            state.replies.insert(key.clone(), reply.clone());
+            (trouble, reply)
+        };
+        match (reply.await, trouble) {
+            (_, Some(Trouble::LostResponse)) => lost(),
+            (_, Some(Trouble::Gateway)) => Ok(response(504, "<html>", &[])),
+            (status, _) => Ok(response(status, "{}", &[])),
+        }
+    }
+}
+
+#[async_trait]
+impl Sink for Server {
+    async fn execute(
+        &self,
+        sent: &AuthorizedOperation,
+        scope: &Scope,
+    ) -> Result<SinkResponse, Fault> {
+        let (Operation::Http(request), Some(call)) = (sent.operation(), sent.endpoint()) else {
+            panic!("the handlers use only named endpoints");
+        };
+        assert!(
+            request
+                .headers
+                .iter()
+                .all(|(name, _)| name == "content-type"),
+            "{request:?}"
+        );
+        let (host, path) = call
+            .url
+            .trim_start_matches("https://")
+            .split_once('/')
+            .unwrap();
+        let entry = (
+            format!("{} {path}", request.method),
+            scope.idempotency_key.clone(),
+            Instant::now(),
+        );
+        self.state().log.push(entry);
+        let (collection, name) = path.split_once('/').unwrap();
+        let responding = async {
+            Ok(match (&*request.method, collection) {
+                _ if host == "hung.example" => std::future::pending().await,
+                ("GET", "users") | (_, "queries") => {
+                    response(200, &(self.users(name) > 0).to_string(), &[])
+                }
+                ("GET", "clients") => response(200, &format!("secret={TOKEN}"), &[]),
+                ("GET", _) => {
+                    let (collection, page) = name.split_once("?page=").unwrap();
+                    self.page(collection, page.parse().unwrap())
+                }
+                (method, _) => {
+                    let body = str::from_utf8(request.body.as_deref().unwrap_or_default()).unwrap();
+                    self.write([method, collection, name, body].map(str::to_owned), scope)
+                        .await?
+                }
+            })
+        };
+        let responded =
+            tokio::time::timeout(scope.timeout.unwrap_or(Duration::from_secs(30)), responding)
+                .await;
+        let response = responded
+            .unwrap_or_else(|_| Err(Fault::new(FaultKind::HttpUnavailable, "timed out")))?;
+        Ok(SinkResponse {
+            http_response: Some(response),
+            ..SinkResponse::default()
+        })
+    }
+
+    async fn probe(&self) -> Result<(), Fault> {
+        Ok(())
+    }
+}
+
+fn response(status: u16, body: &str, headers: &[(&str, &str)]) -> HttpResponse {
+    HttpResponse {
+        status,
+        headers: headers
+            .iter()
+            .map(|(name, value)| ((*name).into(), (*value).into()))
+            .collect(),
+        body: body.into(),
+    }
+}
