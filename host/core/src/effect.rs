@@ -90,8 +90,10 @@ pub fn is_safe(method: &str) -> bool {
 #[must_use]
 pub fn is_lost(result: Result<Option<&HttpResponse>, &Fault>, has_left: Option<bool>) -> bool {
     match result {
-        // A gateway reports that it has no answer from the server behind it.
-        Ok(response) => response.is_some_and(|response| matches!(response.status, 502 | 504)),
+        // A gateway reports that it has no answer from the server behind it. Cloudflare has its own numbers.
+        Ok(response) => {
+            response.is_some_and(|response| matches!(response.status, 502 | 504 | 520 | 524))
+        }
         Err(fault) => has_left.unwrap_or(matches!(
             fault.kind,
             FaultKind::HttpUnavailable | FaultKind::OutcomeUnknown
@@ -127,8 +129,10 @@ pub enum Outcome {
     Unknown,
     /// The outcome is unknown, and the host has asked a person at this time.
     Held(Timestamp),
-    /// The server has responded with an error at this time.
+    /// The server has responded with a 4xx at this time.
     Refused(Timestamp),
+    /// The server has responded with a 5xx at this time.
+    Failed(Timestamp),
     /// The server has executed the write.
     Succeeded,
 }
@@ -200,22 +204,65 @@ pub fn decide(
         open if open.is_open() && repetition == Repetition::Never && !is_released => Decision::Hold,
         Outcome::Succeeded if stored.has_answer && (is_same || has_same_basis) => Decision::Keep,
         // A server that honors keys may replay its error forever.
-        Outcome::Refused(since) if is_retried(since) => next,
+        Outcome::Refused(since) | Outcome::Failed(since) if is_retried(since) => next,
         _ if is_same => Decision::Send(last.generation),
         open if open.is_open() && stored.has_request && has_same_basis => Decision::StandIn,
         _ => next,
     }
 }
 
-/// Returns whether a decision may repeat the effect of the last write, or be overtaken by it.
-#[must_use]
-pub fn needs_warning(decision: Decision, repetition: Repetition, last: &LastWrite) -> bool {
-    let keeps_key = match decision {
-        Decision::Send(generation) => generation == last.generation,
-        Decision::StandIn => true,
-        Decision::Keep | Decision::Hold => return false,
-    };
-    last.outcome.is_open() && !(keeps_key && repetition == Repetition::Keyed)
+/// A reason why the server may not hold what the handler has asked for, exactly once.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Doubt {
+    /// The write may repeat the effect of the last one, or be overtaken by it.
+    Repeated,
+    /// The host starts to hold the write back.
+    Held,
+    /// The server has responded to the last write with an error of its own, which may have followed the effect.
+    Failed,
+    /// A look-up has not found what a successful write has made, and the write has no effect again.
+    Replayed,
+}
+
+impl Doubt {
+    /// Returns the doubt that a decision leaves. `is_missed` is true for a POST that follows a look-up.
+    #[must_use]
+    pub fn of(
+        decision: Decision,
+        repetition: Repetition,
+        last: &LastWrite,
+        is_missed: bool,
+    ) -> Option<Self> {
+        let has_same_key =
+            decision == Decision::StandIn || decision == Decision::Send(last.generation);
+        let is_replay =
+            decision == Decision::Keep || has_same_key && repetition == Repetition::Keyed;
+        match last.outcome {
+            Outcome::Unknown if decision == Decision::Hold => Some(Self::Held),
+            Outcome::Succeeded if is_replay && is_missed => Some(Self::Replayed),
+            _ if is_replay || decision == Decision::Hold => None,
+            Outcome::Unknown | Outcome::Held(_) => Some(Self::Repeated),
+            Outcome::Failed(_) if repetition == Repetition::Never => Some(Self::Failed),
+            _ => None,
+        }
+    }
+
+    /// Continues a sentence about the request.
+    #[must_use]
+    pub const fn explanation(self) -> &'static str {
+        match self {
+            Self::Repeated => {
+                "follows one of its name that may have taken effect; check the server for a duplicate or an older value"
+            }
+            Self::Held => "waits for a person, because one of its name may have taken effect",
+            Self::Failed => {
+                "follows one of its name that got a 5xx; if the server can fail after the effect, check it for a duplicate"
+            }
+            Self::Replayed => {
+                "has succeeded before, and takes no effect again although it follows a look-up; if the server has lost its data, change the object"
+            }
+        }
+    }
 }
 
 /// Returns the fault of a write that the host holds back.

@@ -369,10 +369,7 @@ impl Driver {
             self.context.cache.forget_absences(&self.run);
         }
         if end.has_done_its_work(self.run.has_phases_left()) {
-            let fences = Permit::fences_of(self.permit.as_deref());
-            let effects = &self.context.effects;
-            Box::pin(effects.end_guards(&self.run, &mut self.effects, fences)).await;
-            effects.remove_run_key(&self.run, fences).await;
+            Box::pin(self.end_writes()).await;
         }
         let outcome = end.name();
         let key = &self.run.configurator().key;

@@ -41,7 +41,8 @@ pub(super) struct Outside {
 
 #[derive(Debug, Clone, Default)]
 struct Attempt {
-    has_lost: bool,
+    /// True if a write may have changed what the run has read, although it has not succeeded.
+    has_doubt: bool,
     is_throttled: bool,
     /// See [`Findings::skipped`].
     skipped: BTreeSet<String>,
@@ -64,7 +65,7 @@ impl Run {
         outside.is_redacted |= findings.is_redacted;
         outside.attempt.skipped.extend(findings.skipped);
         if !findings.lost.is_empty() {
-            outside.attempt.has_lost = true;
+            outside.attempt.has_doubt = true;
             outside.lost_in = Some(self.position);
         }
     }
@@ -80,8 +81,17 @@ impl Run {
     #[doc(hidden)]
     #[must_use]
     pub fn agrees_with_server(&self) -> bool {
-        let answers = || self.outside.answers.values();
-        answers().any(|answer| answer.is_look_up) && !answers().any(|answer| answer.is_open)
+        self.has_looked() && !self.outside.answers.values().any(|answer| answer.is_open)
+    }
+
+    /// Returns whether the run has read the state of an outside server.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_looked(&self) -> bool {
+        self.outside
+            .answers
+            .values()
+            .any(|answer| answer.is_look_up)
     }
 
     /// Returns the name of a POST whose answer a retry would keep.
@@ -190,6 +200,8 @@ impl Run {
             };
             let outside = &mut self.outside;
             (outside.answers).insert((self.position, result.request_name.clone()), answer);
+            outside.attempt.has_doubt |=
+                !is_repeatable(operation) && response.is_some_and(|http| http.status >= 500);
             outside.attempt.is_throttled |= response.is_some_and(is_throttled);
             if outside.attempt.skipped.contains(&result.request_name)
                 && plan::is_uncaught(step, result)
@@ -245,7 +257,7 @@ impl Run {
             && failure.request_name.is_empty();
         let is_held_back =
             failure.fault.kind == FaultKind::HttpUnavailable && failure.fault.retry_after.is_some();
-        let keeps_reads = (has_given_up || is_held_back) && !attempt.has_lost;
+        let keeps_reads = (has_given_up || is_held_back) && !attempt.has_doubt;
         self.successes.retain(|_, (operation, result)| {
             let response = result.http_response.as_ref();
             !response.is_some_and(is_throttled)

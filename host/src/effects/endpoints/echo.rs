@@ -160,6 +160,8 @@ fn decode(response: &mut HttpResponse) -> Result<(), &'static str> {
             }
             "" | "identity" | "chunked" | "aws-chunked" | "gzip" | "x-gzip" => {}
             _ if response.body.is_empty() => {}
+            // The page of a passing error is not worth a failure.
+            _ if response.status >= 500 => (response.body, has_decoded) = (Vec::new(), true),
             _ => {
                 return Err(
                     "the response is compressed, so the host cannot remove the credential from it; make the server use gzip, or honor `Accept-Encoding: identity`",

@@ -6,9 +6,9 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::effect::{self, Repetition};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::plan::PlannedStep;
-use configurator_core::request::{ObjectRef, Operation};
+use configurator_core::request::ObjectRef;
 use configurator_core::result::SinkResponse;
-use configurator_core::run::{Chain, Run};
+use configurator_core::run::{Chain, Run, RunMember};
 
 use super::{Executor, SendContext, owner};
 use crate::sinks::Scope;
@@ -102,18 +102,27 @@ impl Executor {
         redactor: &Redactor,
         rest: &str,
     ) {
-        let (Some(publisher), Operation::Http(_)) = (&self.publisher, &step.request.operation)
-        else {
-            return;
-        };
         let message = format!(
             "the request {:?} ({}) {rest}",
             step.request.name, step.request.operation
         );
         let is_owner = |key: &ObjectRef| step.request.of.as_ref().is_none_or(|of| of == key);
         for member in run.members().iter().filter(|member| is_owner(&member.key)) {
+            self.warn_about_object(run, member, redactor, message.clone());
+        }
+    }
+
+    /// Publishes the Event that an outside server may not agree with this object.
+    pub(crate) fn warn_about_object(
+        &self,
+        run: &Run,
+        member: &RunMember,
+        redactor: &Redactor,
+        message: String,
+    ) {
+        if let Some(publisher) = &self.publisher {
             let subject = Subject::watched(run.configurator(), &member.key, &member.uid);
-            let event = HostEvent::warning(subject, "OutcomeUnknown", message.clone());
+            let event = HostEvent::warning(subject, "OutcomeUnknown", message);
             publisher.emit(redactor.pass(event).map(HostEvent::distinct));
         }
     }

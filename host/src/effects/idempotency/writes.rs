@@ -2,7 +2,7 @@
 
 use configurator_core::digest::digest_of;
 use configurator_core::effect::{
-    self, Decision, Findings, Intention, LastWrite, Outcome, Repetition, Stored,
+    self, Decision, Doubt, Findings, Intention, LastWrite, Outcome, Repetition, Stored,
 };
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
@@ -82,8 +82,8 @@ pub(crate) struct KeyedPlan {
     pub(crate) plan: Option<Plan>,
     /// The `Idempotency-Key` of each request that has one, by name.
     pub(crate) keys: IdempotencyKeys,
-    /// The indexes of the steps that follow a write whose outcome is unknown.
-    pub(crate) doubtful: Vec<usize>,
+    /// The indexes of the steps that need an Event.
+    pub(crate) doubts: Vec<(usize, Doubt)>,
     /// True if the host may have redacted a stored answer.
     pub(crate) is_redacted: bool,
     leaving: Vec<LeavingWrite>,
@@ -246,6 +246,9 @@ impl Effects {
                     let mut record = write.record.clone();
                     record.last.outcome = Outcome::Succeeded;
                     match &result.http_response {
+                        Some(response) if response.status >= 500 => {
+                            record.last.outcome = Outcome::Failed(self.clock.now());
+                        }
                         Some(response) if response.status >= 400 => {
                             record.last.outcome = Outcome::Refused(self.clock.now());
                         }
@@ -273,6 +276,24 @@ impl Effects {
                 }
             }
         }
+    }
+
+    /// Returns whether a write before the object's deletion has no definite response, and so may take effect after its cleanup.
+    ///
+    /// # Errors
+    /// Fails if the config store cannot be read.
+    pub(crate) async fn has_open_write(
+        &self,
+        run: &Run,
+        member: &RunMember,
+    ) -> Result<bool, Fault> {
+        let prefix = format!("{}{}/", self.prefix, member.uid);
+        let own = format!("{prefix}{}/", Trigger::of(run, member, &[]).scope);
+        let entries = self.scan(&member.uid, &prefix).await?;
+        let earlier = entries.iter().filter(|(key, _)| !key.starts_with(&own));
+        Ok(earlier
+            .filter_map(|(key, text)| WriteRecord::at(key, text))
+            .any(|record| record.is_open()))
     }
 
     /// Ends what guards the writes of a run that has succeeded. Its answers go, and so does each doubt that its look-up has settled.
@@ -351,9 +372,9 @@ impl AskedWrite<'_> {
                 (&last.last, has),
                 retried_at,
             );
-            if effect::needs_warning(decision, self.repetition, &last.last) {
-                keyed.doubtful.push(index);
-            }
+            let is_missed = self.request.method == "POST" && self.run.has_looked();
+            let doubt = Doubt::of(decision, self.repetition, &last.last, is_missed);
+            keyed.doubts.extend(doubt.map(|doubt| (index, doubt)));
             let with_action = |action| {
                 Ok(Some(PlannedStep {
                     action,

@@ -150,18 +150,48 @@ impl Driver {
         let assigning =
             (context.effects).assign_keys(plan, &self.run, &module, &mut self.effects, fences);
         let keyed = assigning.await?;
-        for step in keyed
-            .doubtful
-            .iter()
-            .filter_map(|index| plan.steps.get(*index))
-        {
-            let rest = "follows one of its name that may have taken effect; check the server for a duplicate or an older value";
-            (context.executor).warn_about_outcome(step, &self.run, &self.redactor, rest);
+        for (index, doubt) in &keyed.doubts {
+            if let Some(step) = plan.steps.get(*index) {
+                (context.executor).warn_about_outcome(
+                    step,
+                    &self.run,
+                    &self.redactor,
+                    doubt.explanation(),
+                );
+            }
         }
         if !keyed.keys.is_empty() {
             self.mark().await;
         }
         Ok(keyed)
+    }
+
+    /// Ends the records of a run that has succeeded. After a cleanup, reports each object whose earlier write may still arrive.
+    pub(super) async fn end_writes(&mut self) {
+        let (context, run) = (&self.context, &self.run);
+        let fences = Permit::fences_of(self.permit.as_deref());
+        if run.chain() == Chain::Deletion && run.configurator().capabilities.allows_http() {
+            for member in run.members() {
+                let message = match context.effects.has_open_write(run, member).await {
+                    Ok(false) => continue,
+                    Ok(true) => "an earlier HTTP write has no definite response",
+                    Err(_) => {
+                        "the host cannot read whether an earlier HTTP write lacks its response"
+                    }
+                };
+                let message = format!(
+                    "{message}; if it takes effect after the cleanup, its data stays on the server"
+                );
+                context
+                    .executor
+                    .warn_about_object(run, member, &self.redactor, message);
+            }
+        }
+        context
+            .effects
+            .end_guards(run, &mut self.effects, fences)
+            .await;
+        context.effects.remove_run_key(run, fences).await;
     }
 
     async fn send(

@@ -66,6 +66,28 @@ async fn a_cleanup_waits_for_a_slow_creation() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_cleanup_after_a_crash_reports_a_creation_that_may_overtake_it() -> Result<()> {
+    let mut scene = start("Finalizer", json!({})).await?;
+    scene.site("bob", json!({})).await?;
+    pass(5).await;
+    scene.expect(&[Trouble::Slow(100)]);
+    scene.site("ada", json!({})).await?;
+    pass(5).await;
+    scene.hosts.remove(0).kill().await?;
+    for name in ["ada", "bob"] {
+        scene.delete(SITE, name).await?;
+    }
+    scene.restart(true).await?;
+    pass(120).await;
+    let warnings = scene.events("OutcomeUnknown", "ada").await?.concat();
+    ensure!(warnings.contains("after the cleanup"), "{warnings}");
+    ensure!(
+        scene.server.users("bob") == 0 && scene.events("OutcomeUnknown", "bob").await?.is_empty()
+    );
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
 async fn only_the_end_of_its_namespace_lets_a_missing_secret_skip_a_cleanup() -> Result<()> {
     let scene = start("Finalizer", json!({})).await?;
     scene.site("ada", json!({})).await?;

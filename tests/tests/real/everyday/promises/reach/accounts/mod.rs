@@ -56,6 +56,7 @@ async fn play(seed: u64) -> Result<()> {
             Trouble::LostResponse,
             Trouble::LostRequest,
             Trouble::Gateway,
+            Trouble::Overloaded,
             Trouble::Down,
         ];
         scene

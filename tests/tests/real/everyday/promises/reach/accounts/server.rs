@@ -29,6 +29,8 @@ pub enum Trouble {
     LostRequest,
     /// It takes effect, and a gateway responds with 504.
     Gateway,
+    /// It takes effect, and the server responds with 503 and asks for a pause.
+    Overloaded,
     /// The server responds with 500, which it replays if it honors keys.
     Error,
     /// The connection is refused.
@@ -144,6 +146,7 @@ impl Server {
         match (reply.await, trouble) {
             (_, Some(Trouble::LostResponse)) => lost(),
             (_, Some(Trouble::Gateway)) => Ok(response(504, "<html>", &[])),
+            (_, Some(Trouble::Overloaded)) => Ok(response(503, "", &[("retry-after", "3")])),
             (status, _) => Ok(response(status, "{}", &[])),
         }
     }

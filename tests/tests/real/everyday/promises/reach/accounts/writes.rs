@@ -176,6 +176,10 @@ async fn an_unknown_creation_waits_for_a_person_if_the_server_ignores_keys() -> 
             "{trouble:?}: {condition}"
         );
         ensure!(scene.server.keys(CREATE).len() == 2, "{trouble:?}");
+        ensure!(
+            !scene.events("OutcomeUnknown", "ada").await?.is_empty(),
+            "{trouble:?}"
+        );
         scene.retry().await?;
         pass(10).await;
         ensure!(scene.is_ready("ada").await? && scene.server.keys(CREATE).len() == 3);
@@ -218,6 +222,45 @@ async fn a_success_is_not_repeated_while_its_run_fails() -> Result<()> {
     scene.restart(true).await?;
     pass(20).await;
     ensure!(scene.is_ready("ada").await? && scene.server.users("ada") == 1);
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_write_that_fails_after_its_effect_is_looked_for_or_reported() -> Result<()> {
+    for (look_up, users) in [("Get", 1), ("None", 2)] {
+        let scene = start("Ignored").await?;
+        scene.expect(&[Trouble::Overloaded]);
+        scene.site("ada", json!({"lookUp": look_up})).await?;
+        pass(30).await;
+        ensure!(scene.is_ready("ada").await? && scene.server.users("ada") == users);
+        let warnings = scene.events("OutcomeUnknown", "ada").await?.concat();
+        ensure!(warnings.contains("got a 5xx") == (users == 2), "{warnings}");
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_replay_that_a_look_up_contradicts_is_reported() -> Result<()> {
+    for keys in ["Ignored", "Honored"] {
+        let mut scene = start(keys).await?;
+        scene.set_source(1).await?;
+        scene.expect(&[Trouble::Slow(0), Trouble::Slow(60)]);
+        scene.site("ada", json!({"source": "source"})).await?;
+        pass(5).await;
+        scene.server.state().users.clear();
+        scene.restart(true).await?;
+        pass(90).await;
+        let warnings = scene.events("OutcomeUnknown", "ada").await?.concat();
+        ensure!(
+            warnings.contains("has succeeded before"),
+            "{keys}: {warnings}"
+        );
+        scene
+            .site("ada", json!({"source": "source", "hasTime": true}))
+            .await?;
+        pass(10).await;
+        ensure!(scene.server.users("ada") == 1, "{keys}");
+    }
     Ok(())
 }
 
