@@ -122,6 +122,11 @@ impl Document {
         readable::inexact_integer(&self.0)
     }
 
+    /// Returns whether two keys have become one, because U+FFFD has replaced their half characters.
+    pub(crate) fn has_merged_keys(&self) -> bool {
+        readable::has_merged_keys(&self.0, || self.to_value())
+    }
+
     /// Returns the length of the text in bytes.
     #[must_use]
     pub fn size(&self) -> usize {

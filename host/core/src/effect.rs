@@ -225,7 +225,7 @@ pub enum Doubt {
 }
 
 impl Doubt {
-    /// Returns the doubt that a decision leaves. `is_missed` is true for a POST that follows a look-up.
+    /// Returns the doubt that a decision leaves. `is_missed` is true if a look-up may have led to the write: before a POST, or with other answers than the last time.
     #[must_use]
     pub fn of(
         decision: Decision,
@@ -259,7 +259,7 @@ impl Doubt {
                 "follows one of its name that got a 5xx; if the server can fail after the effect, check it for a duplicate"
             }
             Self::Replayed => {
-                "has succeeded before, and takes no effect again although it follows a look-up; if the server has lost its data, change the object"
+                "has succeeded before, and takes no effect again although it follows a look-up; if the server's data has changed since, change the object"
             }
         }
     }

@@ -97,7 +97,7 @@ pub fn check(output: &HandlerOutput, rules: OutputRules<'_>) -> Result<(), Fault
         check_writes(set, requests, defaults).map_err(invalid)?;
         for entry in &set.entries {
             if let Content::Kubernetes(object) = &entry.content {
-                check_integers(object, || format!("the entry {}", quoted(&entry.name)))?;
+                check_exact(object, || format!("the entry {}", quoted(&entry.name)))?;
             }
         }
     }
@@ -121,12 +121,18 @@ pub fn check(output: &HandlerOutput, rules: OutputRules<'_>) -> Result<(), Fault
         if !is_object(status.status.as_str()) {
             return Err(invalid("a status must be a JSON object".to_owned()));
         }
-        check_integers(&status.status, || "the status".to_owned())?;
+        check_exact(&status.status, || "the status".to_owned())?;
     }
     Ok(())
 }
 
-fn check_integers(object: &Document, place: impl FnOnce() -> String) -> Result<(), Fault> {
+fn check_exact(object: &Document, place: impl FnOnce() -> String) -> Result<(), Fault> {
+    if object.has_merged_keys() {
+        return Err(invalid(format!(
+            "{} has two keys that differ only in half a character; cut texts between characters",
+            place()
+        )));
+    }
     object.inexact_integer().map_or(Ok(()), |number| {
         Err(invalid(format!(
             "{} has the integer {number:.40}, which Kubernetes would round; write it as a string",
@@ -185,7 +191,7 @@ fn check_requests(
             body: Some(body), ..
         }) = &request.operation
         {
-            check_integers(body, || format!("the request {}", quoted(&request.name)))?;
+            check_exact(body, || format!("the request {}", quoted(&request.name)))?;
         }
     }
     Ok(())

@@ -147,6 +147,19 @@ impl LiveSet {
         (!dropped.is_empty()).then_some(dropped)
     }
 
+    /// Returns the keys that the entry of a Secret gives a null, which a server stores as an empty value.
+    pub(super) fn emptied_keys(&self, key: &MemberKey, written: &Value) -> Option<Vec<String>> {
+        (written.get("apiVersion")? == "v1" && written.get("kind")? == "Secret").then_some(())?;
+        let (entry, _) = self.desired.as_ref()?.entry_of(key)?;
+        let desired = object_of(entry)?.to_value();
+        let maps = ["data", "stringData"]
+            .into_iter()
+            .filter_map(|field| desired.get(field)?.as_object());
+        let nulls = maps.flatten().filter(|(_, value)| value.is_null());
+        let nulls = Vec::from_iter(nulls.map(|(name, _)| name.clone()));
+        (!nulls.is_empty()).then_some(nulls)
+    }
+
     /// Returns whether the receipt of a member proves a change that a run would repair.
     pub(super) fn differs_from_imprint(&self, key: &MemberKey, object: &Value) -> bool {
         let member = self

@@ -303,21 +303,25 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/console/src/cause.rs
             host/core/src/authorization.rs
             host/core/src/ceiling.rs
+            host/core/src/effect.rs
             host/core/src/plan.rs
             host/core/src/queue/outcomes.rs
             host/core/src/run/leaf.rs
+            host/core/src/run/outside.rs
             host/core/src/run/rounds.rs
             host/core/src/webhook_reads.rs
             host/etcd/src/lib.rs
             host/guest/src/v0_1/to_guest.rs
             host/simulator/src/effects.rs
             host/simulator/src/explore/injection.rs
+            host/simulator/src/faults.rs
+            host/sinks/src/kubernetes/default_container.rs
             host/sinks/src/kubernetes/discovery.rs
             host/sinks/src/kubernetes/verbs.rs
             host/src/configurator/reconciler/release.rs
+            host/src/configurator/reconciler/remaining_cleanups.rs
             host/src/configurator/status/obstacles.rs
             host/src/effects/executor/graph.rs
-            host/src/effects/idempotency.rs
             host/src/preview/runner.rs
             host/src/recording/scenario.rs
             host/src/records/partitions/records.rs
@@ -559,7 +563,7 @@ fn no_sink_decides_to_retry() {
         host/sinks/src/kubernetes/exec/stream.rs: write
         host/sinks/src/kubernetes/exec/stream.rs: read
         host/sinks/src/kubernetes/exec/stream.rs: blocks_other_runs
-        host/sinks/src/kubernetes/logs.rs: log
+        host/sinks/src/kubernetes/logs.rs: read_log
         host/sinks/src/kubernetes/small_pages.rs: read
         host/sinks/src/kubernetes/verbs.rs: list
         host/sinks/src/response_budget.rs: wait_for_reserve

@@ -76,23 +76,23 @@ fn logs_and_spans_of_runs_show_only_the_listed_values_without_a_redactor() {
         }
     }
     expect![[r#"
-            effects/executor.rs: fault.kind.name() sink=sink.name()
-            effects/idempotency.rs: %fault
-            effects/idempotency/run_keys.rs: %fault
-            effects/open_call.rs: outcome
-            effects/parking.rs: %fault %server
-            run/driver.rs: cause=%self.run.cause() failures=run.failures() objects=members.len() objects=run.members().len() outcome size
-            run/driver/calls.rs: handler=call.handler phase=call.input.context.phase
-            run/marking.rs: {message}
-            run/object_status.rs: %fault
-            run/preconditions.rs: %fault {message}
-            run/turn/entries.rs: %error expression=text phase=phase.name
-            run/turn/storing.rs: %fault
-            sets/actions.rs: fault.kind.name() sink=sink.name()
-            sets/stores/poll.rs: error member=%key
-            sets/turn.rs: object_set=%set.stored.object_set
-            sets/undo.rs: secret=name
-            sets/watches.rs: group=watched.group is_wide message namespace=watched.namespace plural=watched.plural
-            telemetry/call_report.rs: fields phase stack {message}
-            webhooks/handlers.rs: webhook=hook.name()"#]].assert_eq(&lines.join("\n"));
+        effects/executor.rs: fault.kind.name() sink=sink.name()
+        effects/idempotency/run_keys.rs: %fault
+        effects/idempotency/writes.rs: %fault
+        effects/open_call.rs: outcome
+        effects/parking.rs: %fault %server
+        run/driver.rs: cause=%self.run.cause() failures=run.failures() objects=members.len() objects=run.members().len() outcome size
+        run/driver/calls.rs: handler=call.handler phase=call.input.context.phase
+        run/marking.rs: {message}
+        run/object_status.rs: %fault
+        run/preconditions.rs: %fault {message}
+        run/turn/entries.rs: %error expression=text phase=phase.name
+        run/turn/storing.rs: %fault
+        sets/actions.rs: fault.kind.name() sink=sink.name()
+        sets/stores/poll.rs: error member=%key
+        sets/turn.rs: object_set=%set.stored.object_set
+        sets/undo.rs: secret=name
+        sets/watches.rs: group=watched.group is_wide message namespace=watched.namespace plural=watched.plural
+        telemetry/call_report.rs: fields phase stack {message}
+        webhooks/handlers.rs: webhook=hook.name()"#]].assert_eq(&lines.join("\n"));
 }

@@ -5,6 +5,7 @@
 use std::fmt;
 
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
+use serde_json::Value;
 use serde_json::value::RawValue;
 
 /// The key by which `serde_json` recognizes its own raw values. It would replace the object with what the value of that key spells.
@@ -74,6 +75,22 @@ pub(super) fn inexact_integer(text: &str) -> Option<&str> {
                 .parse::<f64>()
                 .is_ok_and(|near| near.to_string() != *value)
     })
+}
+
+/// Returns whether the text has U+FFFD, and an object of it has a key twice. The value is what the text decodes to.
+pub(super) fn has_merged_keys(text: &str, value: impl FnOnce() -> Value) -> bool {
+    fn keys_in(value: &Value) -> usize {
+        match value {
+            Value::Object(fields) => fields.len() + fields.values().map(keys_in).sum::<usize>(),
+            Value::Array(items) => items.iter().map(keys_in).sum(),
+            _ => 0,
+        }
+    }
+    let colons = scalars(text).map(|(before, _)| before.matches(':').count());
+    ["\\ufffd", "\u{fffd}"]
+        .iter()
+        .any(|mark| text.contains(mark))
+        && colons.sum::<usize>() > keys_in(&value())
 }
 
 /// Returns the text with U+FFFD in place of each escape of half a character, or `None` if it has none.

@@ -44,6 +44,8 @@ pub(super) struct WriteRecord {
     last: LastWrite,
     /// The idempotency key. It shows whether the stored request belongs to this record.
     key: String,
+    /// A MAC over the method, the URL and the body. It finds a write that a new module has renamed.
+    content: String,
     /// True if the write has [`Repetition::Never`].
     is_guarded: bool,
     /// The sealed [`Answer`] of a guarded write, until its run succeeds.
@@ -343,6 +345,7 @@ impl AskedWrite<'_> {
         writes: &mut Vec<Write>,
     ) -> Result<Option<PlannedStep>, Fault> {
         let (step, name) = (self.step, &self.step.request.name);
+        self.adopt_renamed(object, writes);
         let before =
             [&self.place.request, &self.place.record].map(|key| object.entries.get(key).cloned());
         let [sealed_request, text] = &before;
@@ -372,7 +375,8 @@ impl AskedWrite<'_> {
                 (&last.last, has),
                 retried_at,
             );
-            let is_missed = self.request.method == "POST" && self.run.has_looked();
+            let is_missed = self.run.has_looked()
+                && (self.request.method == "POST" || self.basis != last.last.intention.basis);
             let doubt = Doubt::of(decision, self.repetition, &last.last, is_missed);
             keyed.doubts.extend(doubt.map(|doubt| (index, doubt)));
             let with_action = |action| {
@@ -434,6 +438,31 @@ impl AskedWrite<'_> {
         Ok(replaced)
     }
 
+    /// Moves a record that holds the same request back under another name to the name of this write.
+    fn adopt_renamed(&self, object: &mut ObjectEffects, writes: &mut Vec<Write>) {
+        if self.repetition != Repetition::Never || object.entries.contains_key(&self.place.record) {
+            return;
+        }
+        let content = self.content_of(self.request);
+        let is_same = |record: WriteRecord| record.holds_back() && record.content == content;
+        let renamed = (object.entries.iter())
+            .find(|(key, text)| WriteRecord::at(key, text).is_some_and(is_same));
+        if let Some((key, text)) = renamed.map(|(key, text)| (key.clone(), text.clone())) {
+            writes.extend(object.set(&self.place.record, Some(text)));
+            writes.extend(object.set(&key, None));
+        }
+    }
+
+    fn content_of(&self, request: &HttpRequest) -> String {
+        let (method, url) = (request.method.as_bytes(), request.url.as_bytes());
+        (self.state_key).seal(&[
+            b"content",
+            method,
+            url,
+            request.body.as_deref().unwrap_or_default(),
+        ])
+    }
+
     /// Returns the record of a request that is about to leave.
     fn record(&self, request: &HttpRequest, generation: u32) -> WriteRecord {
         let headers = request
@@ -463,6 +492,7 @@ impl AskedWrite<'_> {
                 outcome: Outcome::Unknown,
             },
             key: self.key_of(request, generation),
+            content: self.content_of(request),
             is_guarded: self.repetition == Repetition::Never,
             answer: None,
         }

@@ -87,7 +87,9 @@ podAnnotations: {team: shop}
         serviceaccount/shop-configurator serverside-applied
         configmap/shop-configurator serverside-applied
         clusterrole.rbac.authorization.k8s.io/shop-configurator serverside-applied
+        clusterrole.rbac.authorization.k8s.io/shop-configurator-finalizers serverside-applied
         clusterrolebinding.rbac.authorization.k8s.io/shop-configurator serverside-applied
+        clusterrolebinding.rbac.authorization.k8s.io/shop-configurator-finalizers serverside-applied
         role.rbac.authorization.k8s.io/shop-configurator serverside-applied
         rolebinding.rbac.authorization.k8s.io/shop-configurator serverside-applied
         service/shop-configurator serverside-applied

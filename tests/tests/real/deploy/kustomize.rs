@@ -67,8 +67,10 @@ async fn the_manifests_are_accepted_by_a_real_cluster() {
         serviceaccount/configurator serverside-applied
         role.rbac.authorization.k8s.io/configurator serverside-applied
         clusterrole.rbac.authorization.k8s.io/configurator serverside-applied
+        clusterrole.rbac.authorization.k8s.io/configurator-finalizers serverside-applied
         rolebinding.rbac.authorization.k8s.io/configurator serverside-applied
         clusterrolebinding.rbac.authorization.k8s.io/configurator serverside-applied
+        clusterrolebinding.rbac.authorization.k8s.io/configurator-finalizers serverside-applied
         configmap/configurator-6bhc5k7927 serverside-applied
         service/configurator serverside-applied
         deployment.apps/configurator serverside-applied

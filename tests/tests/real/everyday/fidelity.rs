@@ -97,6 +97,33 @@ async fn an_integer_that_a_server_would_round_is_refused() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_event_names_the_null_of_a_secret() -> Result<()> {
+    let scene = Scene::embedded("shop").await?;
+    let object = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a"}, "stringData": {"password": null, "user": "ada"}});
+    scene
+        .owner("web", json!([{"name": "a", "object": object}]))
+        .await?;
+    let messages = scene.events("EmptySecretValue").await?;
+    ensure!(messages[0].contains("a null for password,"), "{messages:?}");
+    scene.world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn keys_that_differ_in_half_a_character_are_refused() -> Result<()> {
+    let scene = Scene::embedded("shop").await?;
+    let object = r#"{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "data": {"a\ud83d": "1", "a\ud83e": "2"}}"#;
+    let script =
+        json!({"desiredAt": null, "desiredCopies": {"template": object, "countAt": "/data/set"}});
+    scene
+        .with_spec(json!({"parameters": {"root": script}}))
+        .await?;
+    scene.owner_of_set("web", json!(1)).await?;
+    let failure = scene.failure("web").await?;
+    ensure!(failure.contains("two keys"), "{failure}");
+    scene.world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
 async fn watch_fields_hide_no_control() -> Result<()> {
     let scene = Scene::embedded("shop").await?;
     scene

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Result, ensure};
+use kube::api::{Patch, PatchParams};
 use serde_json::{Value, json};
 
 use super::Scene;
 use super::server::Trouble;
-use crate::everyday::pass;
 use crate::everyday::promises::SITE;
 use crate::everyday::stage::object;
+use crate::everyday::{CONFIGURATOR, pass};
 
 const ONE: &[&str] = &[""];
 const CREATE: &str = "POST users/ada";
@@ -261,6 +262,40 @@ async fn a_replay_that_a_look_up_contradicts_is_reported() -> Result<()> {
         pass(10).await;
         ensure!(scene.server.users("ada") == 1, "{keys}");
     }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_replayed_update_is_reported_if_the_look_up_has_changed() -> Result<()> {
+    let mut scene = start("Honored").await?;
+    scene.set_source(1).await?;
+    scene.site("ada", json!({"source": "source"})).await?;
+    pass(10).await;
+    scene.restart(true).await?;
+    pass(10).await;
+    let warnings = scene.events("OutcomeUnknown", "ada").await?.concat();
+    ensure!(
+        warnings.contains("setting") && warnings.contains("has succeeded before"),
+        "{warnings}"
+    );
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_write_under_another_name_still_waits_for_a_person() -> Result<()> {
+    let scene = start("Ignored").await?;
+    scene.expect(&[Trouble::LostResponse]);
+    scene.site("ada", json!({"lookUp": "None"})).await?;
+    pass(20).await;
+    let phases = json!([{"name": "renamed", "handler": "account"}]);
+    let patch = Patch::Merge(json!({"spec": {"chain": {"phases": phases}}}));
+    let api = scene.stage.api(CONFIGURATOR).await?;
+    api.patch("sites", &PatchParams::default(), &patch).await?;
+    pass(60).await;
+    ensure!(!scene.is_ready("ada").await? && scene.server.keys(CREATE).len() == 1);
+    scene.retry().await?;
+    pass(10).await;
+    ensure!(scene.is_ready("ada").await? && scene.server.keys(CREATE).len() == 2);
     Ok(())
 }
 
