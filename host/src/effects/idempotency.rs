@@ -290,14 +290,14 @@ impl Effects {
         };
         let text = serde_json::to_string(&record).map_err(|error| store_fault(&error))?;
         let record_at = |key: &String, text: &String| WriteRecord::at(key, text);
-        let holds_back = |key: &String, text: &String| {
-            record_at(key, text).is_some_and(|record| record.holds_back())
+        let must_stay = |key: &String, text: &String| {
+            record_at(key, text).is_some_and(|record| record.must_stay())
         };
-        // The store may apply only some of the writes, so none may remove a record that holds a write back.
-        let mut writes = match entries.iter().any(|(key, text)| holds_back(key, text)) {
+        // The store may apply only some of the writes, so none may remove a record that must stay.
+        let mut writes = match entries.iter().any(|(key, text)| must_stay(key, text)) {
             true => Vec::from_iter(
                 (entries.iter())
-                    .filter(|(key, text)| !holds_back(key, text))
+                    .filter(|(key, text)| !must_stay(key, text))
                     .map(|(key, _)| Write::Delete(key.clone())),
             ),
             false => vec![Write::DeletePrefix(prefix.clone())],

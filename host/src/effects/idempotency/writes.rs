@@ -48,6 +48,9 @@ pub(super) struct WriteRecord {
     content: String,
     /// True if the write has [`Repetition::Never`].
     is_guarded: bool,
+    /// True if a run has succeeded without this write's response, and an Event has said so.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_reported: bool,
     /// The sealed [`Answer`] of a guarded write, until its run succeeds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     answer: Option<String>,
@@ -67,9 +70,13 @@ impl WriteRecord {
         self.last.outcome.is_open()
     }
 
-    /// Returns whether the record must outlast the cause of its run.
-    pub(super) const fn holds_back(&self) -> bool {
+    const fn holds_back(&self) -> bool {
         self.is_open() && self.is_guarded
+    }
+
+    /// Returns whether the record must outlast the cause of its run.
+    pub(super) const fn must_stay(&self) -> bool {
+        self.is_open() && (self.is_guarded || !self.is_reported)
     }
 
     fn text(&self) -> Option<String> {
@@ -299,10 +306,20 @@ impl Effects {
     }
 
     /// Ends what guards the writes of a run that has succeeded. Its answers go, and so does each doubt that its look-up has settled.
-    pub(crate) async fn end_guards(&self, run: &Run, known: &mut RunEffects, fences: &[Fence]) {
-        let mut endpoints = run.configurator().capabilities.endpoints.iter();
-        if !endpoints.any(|endpoint| endpoint.honors_keys == Some(false)) {
-            return;
+    /// Returns the objects with a write that may still arrive, each time only once.
+    pub(crate) async fn end_guards<'r>(
+        &self,
+        run: &'r Run,
+        known: &mut RunEffects,
+        fences: &[Fence],
+    ) -> Vec<&'r RunMember> {
+        let mut overtaken = Vec::new();
+        let rules = run.configurator().capabilities.http.iter();
+        if rules
+            .flat_map(|rule| &rule.methods)
+            .all(|method| effect::is_safe(method))
+        {
+            return overtaken;
         }
         // A step and a cleanup may be repeated until their end is stored, and have a cause of their own.
         let drops_answers = run.chain() == Chain::Phases && run.role() != Some(Role::Node);
@@ -315,6 +332,11 @@ impl Effects {
                         continue;
                     };
                     record.answer.take_if(|_| drops_answers);
+                    if record.last.outcome == Outcome::Unknown
+                        && !std::mem::replace(&mut record.is_reported, true)
+                    {
+                        overtaken.push(member);
+                    }
                     if record.holds_back() && run.agrees_with_server() {
                         record.last.outcome = Outcome::Succeeded;
                     }
@@ -331,6 +353,7 @@ impl Effects {
         if let Err(fault) = ending.await {
             tracing::warn!(target: "configurator_host::idempotency", %fault, "the end of a run could not be stored; its next run may get the stored answers of its writes");
         }
+        overtaken
     }
 }
 
@@ -494,6 +517,7 @@ impl AskedWrite<'_> {
             key: self.key_of(request, generation),
             content: self.content_of(request),
             is_guarded: self.repetition == Repetition::Never,
+            is_reported: false,
             answer: None,
         }
     }

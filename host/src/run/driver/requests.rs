@@ -166,7 +166,7 @@ impl Driver {
         Ok(keyed)
     }
 
-    /// Ends the records of a run that has succeeded. After a cleanup, reports each object whose earlier write may still arrive.
+    /// Ends the records of a run that has succeeded. Reports each object whose earlier write may still arrive.
     pub(super) async fn end_writes(&mut self) {
         let (context, run) = (&self.context, &self.run);
         let fences = Permit::fences_of(self.permit.as_deref());
@@ -187,10 +187,10 @@ impl Driver {
                     .warn_about_object(run, member, &self.redactor, message);
             }
         }
-        context
-            .effects
-            .end_guards(run, &mut self.effects, fences)
-            .await;
+        for member in (context.effects.end_guards(run, &mut self.effects, fences)).await {
+            let message = "the run has succeeded, but an earlier HTTP write has no definite response; if it arrives late, the server differs until the next run";
+            (context.executor).warn_about_object(run, member, &self.redactor, message.to_owned());
+        }
         context.effects.remove_run_key(run, fences).await;
     }
 

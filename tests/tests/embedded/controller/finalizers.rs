@@ -122,7 +122,7 @@ async fn the_host_keeps_a_finalizer_that_is_added_while_it_removes_its_own() -> 
         }
     })
     .await?;
-    configurator["spec"]["deletion"]["by"] = json!("Ledger");
+    configurator["spec"]["deletion"] = json!({"by": "Ledger"});
     world.apply(&configurator).await?;
     let api: Api<ClusterConfigurator> = Api::all(world.client.clone());
     let is_kept = || async { Ok(api.get("holds").await?.finalizers() == ["example.com/late"]) };

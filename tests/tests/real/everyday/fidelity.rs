@@ -99,7 +99,7 @@ async fn an_integer_that_a_server_would_round_is_refused() -> Result<()> {
 #[tokio::test(start_paused = true)]
 async fn an_event_names_the_null_of_a_secret() -> Result<()> {
     let scene = Scene::embedded("shop").await?;
-    let object = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a"}, "stringData": {"password": null, "user": "ada"}});
+    let object = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a"}, "data": {"password": null, "user": "YWRh"}});
     scene
         .owner("web", json!([{"name": "a", "object": object}]))
         .await?;

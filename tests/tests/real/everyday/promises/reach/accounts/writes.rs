@@ -300,6 +300,27 @@ async fn a_write_under_another_name_still_waits_for_a_person() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_write_that_outlives_its_host_is_reported_although_nobody_repeats_it() -> Result<()> {
+    for keys in ["", "Honored", "Ignored"] {
+        let mut scene = start(keys).await?;
+        scene.set_source(1).await?;
+        scene.expect(&[Trouble::Slow(0), Trouble::Slow(60)]);
+        scene.site("ada", json!({"source": "source"})).await?;
+        pass(5).await;
+        scene.hosts.remove(0).kill().await?;
+        scene.site("ada", json!({})).await?;
+        scene.restart(true).await?;
+        pass(90).await;
+        let warnings = scene.events("OutcomeUnknown", "ada").await?.concat();
+        ensure!(
+            scene.is_ready("ada").await? && warnings.contains("arrives late"),
+            "{keys}: {warnings}"
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_step_with_an_unknown_creation_waits_for_a_resume() -> Result<()> {
     let scene = Scene::start(json!("Ignored"), machine(), ONE).await?;
     scene.expect(&[Trouble::LostRequest]);
