@@ -220,6 +220,10 @@ async fn the_claim_of_a_configurator_deleted_while_no_host_was_running_is_remove
     fleet.until_claims("shared: configurator, hosts a").await?;
     fleet.kill("a").await?;
     let configurators: Api<ClusterConfigurator> = Api::all(fleet.client());
+    let release = Patch::Merge(json!({"metadata": {"finalizers": null}}));
+    configurators
+        .patch("shared", &PatchParams::default(), &release)
+        .await?;
     configurators
         .delete("shared", &DeleteParams::default())
         .await?;
