@@ -86,6 +86,13 @@ pub fn is_safe(method: &str) -> bool {
     matches!(method, "GET" | "HEAD" | "OPTIONS" | "TRACE")
 }
 
+/// Returns whether these capabilities allow an HTTP write.
+#[must_use]
+pub fn may_write(capabilities: &crate::capability::Capabilities) -> bool {
+    let mut methods = capabilities.http.iter().flat_map(|rule| &rule.methods);
+    methods.any(|method| !is_safe(method))
+}
+
 /// Returns whether a write may have taken effect although nothing says so. `has_left` is `None` if its sink does not tell.
 #[must_use]
 pub fn is_lost(result: Result<Option<&HttpResponse>, &Fault>, has_left: Option<bool>) -> bool {

@@ -340,7 +340,7 @@ impl DeclarativeRequests {
             job.operation.sink() == SinkName::Http && repetition != Some(Repetition::Free);
         scope.exchange = Exchange::observed();
         let response = match &job.required_shards {
-            None => sink.execute(&job.operation, &scope).await,
+            None => Some(sink.execute(&job.operation, &scope).await),
             Some(required_shards) => {
                 let permit = required_shards.acquire()?;
                 let sending = async {
@@ -352,16 +352,23 @@ impl DeclarativeRequests {
                 };
                 tokio::select! {
                     biased;
-                    () = permit.lost() => return None,
-                    response = sending => response,
-                    () = permit.overdue(), if is_write => return None,
+                    () = permit.lost() => None,
+                    response = sending => Some(response),
+                    () = permit.overdue(), if is_write => None,
                 }
             }
         };
+        let has_left = scope.exchange.facts().has_left;
+        let is_lost = match &response {
+            Some(result) => {
+                let result = result.as_ref().map(|answer| answer.http_response.as_ref());
+                effect::is_lost(result, has_left)
+            }
+            None => has_left.unwrap_or(true),
+        };
         if is_write
             && repetition != Some(Repetition::Keyed)
-            && let Err(fault) = &response
-            && effect::is_lost(Err(fault), scope.exchange.facts().has_left)
+            && is_lost
             && let Some(owner) = job.owner.clone()
         {
             let message = format!(
@@ -371,7 +378,7 @@ impl DeclarativeRequests {
             let event = HostEvent::warning(owner, "OutcomeUnknown", message);
             (self.inner.publisher).emit(job.redactor.pass(event).map(HostEvent::distinct));
         }
-        Some(response)
+        response
     }
 
     fn take_next(&self, name: &str) -> Option<DeclarativeJob> {

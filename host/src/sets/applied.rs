@@ -152,10 +152,8 @@ impl LiveSet {
         (written.get("apiVersion")? == "v1" && written.get("kind")? == "Secret").then_some(())?;
         let (entry, _) = self.desired.as_ref()?.entry_of(key)?;
         let desired = object_of(entry)?.to_value();
-        let maps = ["data", "stringData"]
-            .into_iter()
-            .filter_map(|field| desired.get(field)?.as_object());
-        let nulls = maps.flatten().filter(|(_, value)| value.is_null());
+        let data = desired.get("data")?.as_object()?;
+        let nulls = data.iter().filter(|(_, value)| value.is_null());
         let nulls = Vec::from_iter(nulls.map(|(name, _)| name.clone()));
         (!nulls.is_empty()).then_some(nulls)
     }

@@ -65,8 +65,11 @@ fn fold_string_data(secret: &mut Value) -> Option<()> {
     let fields = secret.as_object_mut()?;
     let texts = fields.get("stringData")?.as_object()?.iter();
     let encoded = texts.map(|(key, text)| {
-        let text = if text.is_null() { "" } else { text.as_str()? };
-        Some((key.clone(), STANDARD.encode(text).into()))
+        let encoded = match text {
+            Value::Null => Value::Null,
+            text => STANDARD.encode(text.as_str()?).into(),
+        };
+        Some((key.clone(), encoded))
     });
     let encoded: Map<String, Value> = encoded.collect::<Option<_>>()?;
     let data = fields.entry("data").or_insert(Value::Null);

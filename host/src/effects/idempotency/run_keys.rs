@@ -3,6 +3,7 @@
 //! A run that repeats an unfinished one, for example after a restart, continues with that key. Otherwise the host would resend a stored
 //! request with one password, while the handler saves another.
 
+use configurator_core::effect::may_write;
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
 use configurator_core::run::{Run, RunMember};
@@ -16,7 +17,6 @@ use super::{
 use crate::records::random_keys::RunKey;
 use crate::sinks::cipher::Cipher;
 use crate::sinks::configstore::Fence;
-use crate::sinks::is_safe;
 
 /// The last segment of the record's key in the config store.
 const RANDOM: &str = "random";
@@ -51,11 +51,7 @@ impl Effects {
         known: &mut RunEffects,
     ) -> Result<(), Fault> {
         let mut found = None;
-        let rules = run.configurator().capabilities.http.iter();
-        if rules
-            .flat_map(|rule| &rule.methods)
-            .any(|method| !is_safe(method))
-        {
+        if may_write(&run.configurator().capabilities) {
             for members in run.members().chunks(CONCURRENT_READS) {
                 let reads = Vec::from_iter(
                     members

@@ -84,6 +84,24 @@ impl WriteRecord {
     }
 }
 
+/// The reason why an earlier write may still arrive at its server.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum OpenWrite {
+    Found,
+    Unreadable,
+}
+
+impl std::fmt::Display for OpenWrite {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str(match self {
+            Self::Found => "an earlier HTTP write has no definite response",
+            Self::Unreadable => {
+                "the host cannot read whether an earlier HTTP write lacks its response"
+            }
+        })
+    }
+}
+
 /// A plan after the rule has decided about its writes.
 #[derive(Default)]
 pub(crate) struct KeyedPlan {
@@ -96,6 +114,13 @@ pub(crate) struct KeyedPlan {
     /// True if the host may have redacted a stored answer.
     pub(crate) is_redacted: bool,
     leaving: Vec<LeavingWrite>,
+}
+
+impl KeyedPlan {
+    /// Returns whether an HTTP write is about to leave, with a key of the host or of the handler.
+    pub(crate) fn writes(&self) -> bool {
+        !self.leaving.is_empty() || !self.keys.is_empty()
+    }
 }
 
 /// A write whose record says that it may have happened.
@@ -287,38 +312,30 @@ impl Effects {
         }
     }
 
-    /// Returns whether a write before the object's deletion has no definite response, and so may take effect after its cleanup.
-    ///
-    /// # Errors
-    /// Fails if the config store cannot be read.
-    pub(crate) async fn has_open_write(
-        &self,
-        run: &Run,
-        member: &RunMember,
-    ) -> Result<bool, Fault> {
+    /// Looks for a write from before the object's deletion that has no definite response, and so may take effect after its cleanup.
+    pub(crate) async fn open_write(&self, run: &Run, member: &RunMember) -> Option<OpenWrite> {
         let prefix = format!("{}{}/", self.prefix, member.uid);
         let own = format!("{prefix}{}/", Trigger::of(run, member, &[]).scope);
-        let entries = self.scan(&member.uid, &prefix).await?;
+        let Ok(entries) = self.scan(&member.uid, &prefix).await else {
+            return Some(OpenWrite::Unreadable);
+        };
         let earlier = entries.iter().filter(|(key, _)| !key.starts_with(&own));
-        Ok(earlier
+        earlier
             .filter_map(|(key, text)| WriteRecord::at(key, text))
-            .any(|record| record.is_open()))
+            .any(|record| record.is_open())
+            .then_some(OpenWrite::Found)
     }
 
     /// Ends what guards the writes of a run that has succeeded. Its answers go, and so does each doubt that its look-up has settled.
-    /// Returns the objects with a write that may still arrive, each time only once.
+    /// Returns the objects with a write that may still arrive, each time only once, and those whose records are unreadable.
     pub(crate) async fn end_guards<'r>(
         &self,
         run: &'r Run,
         known: &mut RunEffects,
         fences: &[Fence],
-    ) -> Vec<&'r RunMember> {
+    ) -> Vec<(&'r RunMember, OpenWrite)> {
         let mut overtaken = Vec::new();
-        let rules = run.configurator().capabilities.http.iter();
-        if rules
-            .flat_map(|rule| &rule.methods)
-            .all(|method| effect::is_safe(method))
-        {
+        if !effect::may_write(&run.configurator().capabilities) {
             return overtaken;
         }
         // A step and a cleanup may be repeated until their end is stored, and have a cause of their own.
@@ -327,7 +344,15 @@ impl Effects {
             for member in run.members() {
                 let scope = Trigger::of(run, member, &[]).scope;
                 let prefix = format!("{}{}/{scope}/", self.prefix, member.uid);
-                for (key, text) in self.scan(&member.uid, &prefix).await? {
+                let entries = match known.objects.get(&member.uid) {
+                    Some(object) if object.prefix == prefix => Ok(object.entries.clone()),
+                    _ => self.scan(&member.uid, &prefix).await,
+                };
+                let Ok(entries) = entries else {
+                    overtaken.push((member, OpenWrite::Unreadable));
+                    continue;
+                };
+                for (key, text) in entries {
                     let Some(mut record) = WriteRecord::at(&key, &text) else {
                         continue;
                     };
@@ -335,7 +360,7 @@ impl Effects {
                     if record.last.outcome == Outcome::Unknown
                         && !std::mem::replace(&mut record.is_reported, true)
                     {
-                        overtaken.push(member);
+                        overtaken.push((member, OpenWrite::Found));
                     }
                     if record.holds_back() && run.agrees_with_server() {
                         record.last.outcome = Outcome::Succeeded;

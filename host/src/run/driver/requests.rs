@@ -53,7 +53,7 @@ impl Driver {
             ..Findings::default()
         });
         let interruption = (self.machine.as_ref()).map(|leaf| leaf.interruption.clone());
-        let interruption = interruption.filter(|_| !keyed.keys.is_empty());
+        let interruption = interruption.filter(|_| keyed.writes());
         interruption.iter().for_each(|leaf| leaf.begin_write());
         let mut executed = match permission {
             Ok(()) => {
@@ -172,24 +172,22 @@ impl Driver {
         let fences = Permit::fences_of(self.permit.as_deref());
         if run.chain() == Chain::Deletion && run.configurator().capabilities.allows_http() {
             for member in run.members() {
-                let message = match context.effects.has_open_write(run, member).await {
-                    Ok(false) => continue,
-                    Ok(true) => "an earlier HTTP write has no definite response",
-                    Err(_) => {
-                        "the host cannot read whether an earlier HTTP write lacks its response"
-                    }
+                let Some(open) = context.effects.open_write(run, member).await else {
+                    continue;
                 };
                 let message = format!(
-                    "{message}; if it takes effect after the cleanup, its data stays on the server"
+                    "{open}; if it takes effect after the cleanup, its data stays on the server"
                 );
                 context
                     .executor
                     .warn_about_object(run, member, &self.redactor, message);
             }
         }
-        for member in (context.effects.end_guards(run, &mut self.effects, fences)).await {
-            let message = "the run has succeeded, but an earlier HTTP write has no definite response; if it arrives late, the server differs until the next run";
-            (context.executor).warn_about_object(run, member, &self.redactor, message.to_owned());
+        for (member, open) in (context.effects.end_guards(run, &mut self.effects, fences)).await {
+            let message = format!(
+                "the run has succeeded, but {open}; if it arrives late, the server differs until the next run"
+            );
+            (context.executor).warn_about_object(run, member, &self.redactor, message);
         }
         context.effects.remove_run_key(run, fences).await;
     }

@@ -304,6 +304,23 @@ async fn a_declarative_request_retries_a_refusal_and_reports_other_errors() -> R
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_declarative_write_reports_the_answer_of_a_gateway_as_unknown() -> Result<()> {
+    for (path, expected) in [("502-?first", 1), ("500-?first", 0)] {
+        let mut caller = caller(&[declarative("POST", path)], None);
+        caller["spec"]["capabilities"]["http"][0]["methods"] = json!(["POST"]);
+        let (server, world) = Server::start(&caller).await?;
+        create(&world, &["a"]).await?;
+        server.requests().await;
+        let events = world.objects("events.k8s.io/v1", "Event", "default");
+        let events = events.await?.list(&ListParams::default()).await?;
+        let unknown = (events.iter()).filter(|event| event.data["reason"] == "OutcomeUnknown");
+        assert_eq!(unknown.count(), expected, "{path}");
+        world.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_cleanup_sends_its_declarative_request_last_and_before_the_finalizer_goes() -> Result<()>
 {
     let slow = json!({"requests": 1, "per": "1m"});
