@@ -15,7 +15,7 @@ const GROUPS: &[Group] = &[
     },
     Group {
         heading: "Build and publish modules",
-        names: &["build", "validate", "inspect", "push", "pull"],
+        names: &["build", "validate", "inspect", "pack", "push", "pull"],
     },
     Group {
         heading: "Test and debug",

@@ -31,6 +31,7 @@ mod listing;
 mod load_replay;
 mod load_spinner;
 mod manifests;
+mod pack;
 mod plan;
 pub mod plan_text;
 mod policy;
@@ -109,6 +110,8 @@ enum Command {
         /// The module: a component, a Helm chart, a JavaScript or Python file, or a manifest with `module.source`.
         module: PathBuf,
     },
+    /// Print the manifests that bring a Helm chart to a cluster.
+    Pack(pack::PackArgs),
     /// Push a module to an OCI registry, and optionally sign it.
     Push(registry::PushArgs),
     /// Pull a module from an OCI registry.
@@ -248,6 +251,7 @@ pub fn main() -> ExitCode {
         Command::Proxy(args) => proxy::proxy(&args),
         Command::Validate(args) => validate::validate(&args),
         Command::Inspect { module } => inspect::inspect(&module),
+        Command::Pack(args) => pack::pack(&args),
         Command::Push(args) => registry::push(&args),
         Command::Pull(args) => registry::pull(&args),
         Command::Recordings(args) => recordings::recordings(&args),

@@ -11,6 +11,8 @@ pub mod difference;
 mod field_paths;
 #[doc(hidden)]
 pub mod hand_edits;
+#[doc(hidden)]
+pub mod helm_marks;
 pub mod history;
 pub mod managed_fields;
 pub mod marks;

@@ -10,7 +10,7 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::desired::check::CheckedSet;
 use configurator_core::desired::marks::{Marks, SetId};
 use configurator_core::desired::replacement::Purpose;
-use configurator_core::desired::{DesiredEntry, OnConflict};
+use configurator_core::desired::{DesiredEntry, OnConflict, helm_marks};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::MemberKey;
@@ -106,6 +106,8 @@ pub(super) enum PreparedStep {
         uid: String,
         purpose: Purpose,
         is_marked_for_pruning: bool,
+        /// True if a mark of Helm can keep the member.
+        is_of_release: bool,
     },
     Release,
 }
@@ -207,6 +209,7 @@ impl PreparedAction {
                     Goal::Desired(policy, ..) | Goal::Empty(policy, _) => Purpose::Removal(policy),
                 },
                 is_marked_for_pruning,
+                is_of_release: live.seen.get(key).is_some_and(|seen| seen.is_of_release),
             },
             Action::Release(..) => PreparedStep::Release,
             _ => PreparedStep::Observe,
@@ -407,7 +410,15 @@ impl<'a> MemberActions<'a> {
                 uid,
                 purpose,
                 is_marked_for_pruning,
+                is_of_release,
             } => {
+                // The version of a marked member is a precondition, so only the others can have a mark that the host has not seen.
+                if *is_of_release
+                    && !*is_marked_for_pruning
+                    && let Some(outcome) = self.check_helm_mark(member, *purpose).await?
+                {
+                    return Ok(outcome);
+                }
                 self.check_removal(member, *purpose).await?;
                 let version = prepared.version.filter(|_| *is_marked_for_pruning);
                 let version = version.map(|version| version.to_string());
@@ -438,6 +449,29 @@ impl<'a> MemberActions<'a> {
                 }
                 self.observe(member).await
             }
+        }
+    }
+
+    /// Returns the outcome of a deletion that `helm.sh/resource-policy` forbids.
+    async fn check_helm_mark(
+        self,
+        member: (&MemberKey, &ServedKind),
+        purpose: Purpose,
+    ) -> Result<Option<ActionOutcome>, Fault> {
+        let (outcome, owner) = (self.observe(member).await?, self.run.members().first());
+        let ActionOutcome::Observed(Some(live), _) = &outcome else {
+            return Ok(None);
+        };
+        let is_kept = owner.is_some_and(|owner| {
+            helm_marks::is_kept(live, (&owner.key.namespace, &owner.key.name))
+        });
+        match purpose {
+            Purpose::Replacement if is_kept && member.0.is_volume() => Err(Fault::new(
+                FaultKind::ResourceGeneric,
+                "it has helm.sh/resource-policy=keep, so the host does not recreate it; revert the change, or delete it yourself",
+            )),
+            Purpose::Replacement => Ok(None),
+            _ => Ok(is_kept.then_some(outcome)),
         }
     }
 

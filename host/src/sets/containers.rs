@@ -15,7 +15,6 @@ use configurator_core::graph::containers::{
 use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::graph::entry::OnDelete;
 use configurator_core::graph::member::MemberKey;
-use configurator_core::graph::removal::is_retained;
 use configurator_core::layers::Write;
 use configurator_core::run::Run;
 use configurator_core::time::Timestamp;
@@ -317,7 +316,7 @@ pub(super) fn prepare_containers(run: &Run, set: &mut LiveSet, goal: Goal<'_>) {
         let desired = BTreeSet::from_iter(entries.iter().map(|entry| entry.key.clone()));
         let (mut retained, mut leaving) = (Vec::new(), BTreeSet::new());
         for (key, member) in set.members.inventory() {
-            if is_retained(key, member.facts.on_delete, policy) {
+            if set.members.retains(key, member, policy) {
                 retained.push(key.clone());
             } else if !desired.contains(key) {
                 leaving.insert(key.clone());

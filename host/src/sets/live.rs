@@ -7,6 +7,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use configurator_core::desired::check::CheckedSet;
+use configurator_core::desired::helm_marks;
 use configurator_core::desired::marks::{self, SetId};
 use configurator_core::desired::{Content, DesiredEntry, owner_ties};
 use configurator_core::document::Document;
@@ -314,7 +315,7 @@ impl LiveSet {
             // A Job that runs again may need its dependencies, so it is no repair.
             let was_applied = self.has_current_entry(key) && !super::jobs::can_complete(key);
             self.members.change_standing(key, |standing| {
-                standing.rollout = None;
+                (standing.rollout, standing.is_kept) = (None, false);
                 standing.needs_repair |= was_applied;
             });
             if super::jobs::is_job(key) {
@@ -362,11 +363,15 @@ impl LiveSet {
         }
         seen.wait = wait;
         seen.refers_to_owner = owner_ties::refers_to(object, &self.stored.owner.uid);
+        let owner = (&*self.stored.owner.namespace, &*self.stored.owner.name);
+        seen.is_of_release = helm_marks::is_of_release(object, owner);
+        let is_kept = helm_marks::is_kept(object, owner);
         let needs_repair = differs
             && desired.is_some_and(|(_, entry)| seen.digest.as_deref() == Some(&*entry.digest));
         let rollout = self.rollout(key, object);
         let has_new_standing = self.members.change_standing(key, |standing| {
             (standing.rollout, standing.needs_repair) = (rollout, needs_repair);
+            standing.is_kept = is_kept;
         });
         // Without the entries, the host cannot tell whether the content is right.
         if !differs && self.desired.is_some() {
@@ -383,7 +388,7 @@ impl LiveSet {
         };
         let present = PresentMember {
             uid: uid.to_owned(),
-            owner: self.id.owner_of(object),
+            owner: self.id.owner_for(object, &self.stored.owner.uid),
             is_terminating: field::at(object, "/metadata/deletionTimestamp").is_some(),
             is_marked_for_pruning: marks::is_pruning(object),
             differs,

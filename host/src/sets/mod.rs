@@ -86,3 +86,9 @@ pub(crate) use self::watches::{MemberEvent, MemberWatches, WatchOptions};
 fn ignored_paths(entry: &DesiredEntry) -> Projection {
     Projection::parse(&entry.ignored_paths).unwrap_or_default()
 }
+
+/// Returns whether a Helm chart is the module of a run.
+fn is_chart(run: &configurator_core::run::Run) -> bool {
+    let module = run.module().get::<configurator_guest::module::Module>();
+    module.is_some_and(|module| module.chart().is_some())
+}

@@ -150,11 +150,6 @@ impl<'a> OutcomeRecorder<'a> {
             // A retrying member would delay the promotion that it waits for.
             set.attempts.remove(key);
         }
-        let module = self
-            .run
-            .module()
-            .get::<configurator_guest::module::Module>();
-        let is_chart = module.is_some_and(|module| module.chart().is_some());
         Rejection {
             kind: match verdict.decision {
                 _ if refusal == Refusal::Immutable => RejectionKind::Immutable,
@@ -167,7 +162,7 @@ impl<'a> OutcomeRecorder<'a> {
                 key,
                 &self.redactor.redact(&verdict.failure.fault.message),
                 is_member,
-                is_chart,
+                super::is_chart(self.run),
             ),
         }
     }

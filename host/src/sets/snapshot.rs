@@ -28,6 +28,8 @@ pub(super) struct MemberSnapshot {
     pub(super) unused_class: Option<Box<str>>,
     /// True if the object has an owner reference to the owner of its set.
     pub(super) refers_to_owner: bool,
+    /// True if a mark of Helm can keep the object.
+    pub(super) is_of_release: bool,
     /// True if the object is a headless Service.
     pub(super) is_headless: bool,
     /// True if the object is a workload whose Pods have a ServiceAccount.
@@ -60,6 +62,7 @@ impl MemberSnapshot {
             status_before: status_before(before, generation, status, source),
             unused_class: super::waits::class_of_unused_claim(object).map(Box::from),
             refers_to_owner: false,
+            is_of_release: false,
             is_headless: configurator_core::desired::ownership::is_headless(object),
             names_account: configurator_core::desired::ownership::names_account(object),
             wait: None,
@@ -130,6 +133,7 @@ mod tests {
         let snapshot = |generation, status, status_before| MemberSnapshot {
             unused_class: None,
             refers_to_owner: false,
+            is_of_release: false,
             is_headless: false,
             names_account: false,
             wait: None,

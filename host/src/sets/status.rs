@@ -373,10 +373,16 @@ impl Redact for ObjectSetStatus {
 impl super::live::LiveSet {
     /// Returns what the set waits for, according to its status.
     pub(crate) fn waiting_for(&self) -> String {
-        self.stored
+        let awaited = self
+            .stored
             .status()
-            .map(|status| status.waiting_for.clone())
-            .unwrap_or_default()
+            .map_or("", |status| &status.waiting_for);
+        match super::transient::held_back_hook(self) {
+            Some(hook) => format!(
+                "{awaited}; this holds back the {hook}; if the Pods need that hook, add a rule with dependsOn"
+            ),
+            None => awaited.to_owned(),
+        }
     }
 
     /// Returns whether the set has a status, and is not ready according to it.

@@ -22,6 +22,17 @@ pub(super) fn is_gate(entry: &DesiredEntry) -> bool {
     is_transient(&entry.name) && entry.ready_when.is_none()
 }
 
+/// Describes the hook of a chart that starts when the other members are ready. Its entry has a name such as
+/// `transient#1 post-install Job.batch shop/seed`.
+pub(super) fn held_back_hook(set: &LiveSet) -> Option<String> {
+    let checked = &set.desired.as_ref()?.checked;
+    let mut entries = checked.set.entries.iter().zip(checked.graph.entries());
+    let (entry, node) = entries.find(|(entry, _)| is_gate(entry))?;
+    let event = (entry.name.split(' ').nth(1)).filter(|event| event.starts_with("post-"))?;
+    let is_absent = set.members.get(&node.key)?.observation.found == Presence::Absent;
+    is_absent.then(|| format!("{event} hook {}", node.key))
+}
+
 pub(super) fn has_transient_dependency(entry: &DesiredEntry) -> bool {
     entry.depends_on.iter().any(|name| is_transient(name))
 }

@@ -32,6 +32,9 @@ use crate::sinks::cipher::Cipher;
 use crate::sinks::secretstore::Secret;
 use crate::telemetry::redaction::Redactor;
 
+/// The write with which a chart stores its release.
+const CHART_RECORD: &str = "the secretstore request \"record\"";
+
 /// The bytes of a history that fit into a secret once they are sealed, with room for a hold. Only a larger history is compressed, because
 /// earlier releases read only JSON.
 const MAX_STORED: usize = 760 << 10;
@@ -196,6 +199,8 @@ impl<'a> Histories<'a> {
             .run
             .writes()
             .iter()
+            // The record of a release outlasts an undo by design.
+            .filter(|request| !(*request == CHART_RECORD && super::is_chart(self.run)))
             .map(|request| self.redactor.redact(request))
             .collect();
         if let Some(journal) = self.journal {

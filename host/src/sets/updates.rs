@@ -4,6 +4,7 @@ use configurator_core::desired::admission::{Deviation, deviations};
 use configurator_core::desired::adoption::earlier_deployers;
 use configurator_core::desired::ownership::{self, OwnedFields};
 use configurator_core::desired::{DesiredEntry, managed_fields, marks};
+use configurator_core::desired::{helm_marks, owner_ties};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::entry::{OnExisting, OnImmutable};
@@ -159,6 +160,10 @@ impl<'a> Update<'a> {
             )
             .await?;
         }
+        if is_adopted && let Some(owner) = self.actions.run.members().first() {
+            let fields = owner_ties::reclaim_reference(&attempt.live, &owner.uid, &self.manager);
+            self.reassign(fields, &mut attempt).await?;
+        }
         if is_secret {
             self.reassign(
                 managed_fields::claim_leftovers(&attempt.live, &self.manager),
@@ -282,7 +287,9 @@ impl<'a> Update<'a> {
                 && (deployers.contains(manager)
                     || named.iter().any(|pattern| glob::matches(pattern, manager)))
         };
-        managed_fields::transfer_ownership(live, is_source, &self.manager)
+        let mut fields = managed_fields::transfer_ownership(live, is_source, &self.manager)?;
+        helm_marks::disown_policy(&mut fields, &self.manager);
+        Some(fields)
     }
 
     /// Prepares to override a conflict. Returns false if the entry must not.

@@ -40,3 +40,20 @@ grep -e '--force-conflicts -f deploy$' redis-operator/README.md
 grep 'cluster-wide objects: apiservices' output
 grep 'Gateway.* edge/a:' redis-operator/scenarios/*.golden.yaml
 configurator simulate redis-operator
+
+# The cluster gets the chart that the simulator has tested.
+cd redis-operator
+echo private.txt > chart/.helmignore
+pack() { configurator pack -f configurator.yaml "$@"; }
+pack > ../before.yaml
+echo secret > chart/private.txt
+pack | cmp - ../before.yaml
+sed -n 's/^ *chart.tgz: //p' ../before.yaml | tr -d '"' | base64 -d > ../chart.tgz
+tar -tzf ../chart.tgz | grep -x chart/values.yaml
+grep "digest: \"\?sha256:$(sha256sum ../chart.tgz | cut -c1-64)" ../before.yaml
+configurator validate ../before.yaml
+pack --oci registry.example/redis:1.0.0 > ../oci.yaml
+if grep 'kind: ConfigMap' ../oci.yaml; then exit 1; fi
+head -c 1100000 /dev/urandom > chart/large
+if pack > ../large.yaml 2> ../output; then exit 1; fi
+grep 'pass --oci' ../output

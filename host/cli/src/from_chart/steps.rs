@@ -1,7 +1,5 @@
 //! The commands that run a new operator, and its README.
 
-use configurator_guest::digest::Digest;
-
 use super::Operator;
 use super::source::Origin;
 
@@ -11,36 +9,16 @@ configurator dev --workloads -f crd.yaml -f stand-ins.yaml -f sample.yaml";
 impl Operator<'_> {
     /// Returns the commands that bring the chart to a host, and install the sample.
     pub(super) fn cluster_steps(&self) -> String {
-        let name = self.name;
-        let upload = format!(
-            "# A ConfigMap holds 1 MiB. README.md shows how to use a registry for a larger chart.
-kubectl create configmap {name}-chart -n configurator --from-file=chart.tgz --dry-run=client -o yaml | kubectl apply --server-side -f -\n"
-        );
-        let config_map = format!(
-            "configMap: {{namespace: configurator, name: {name}-chart, key: chart.tgz}}, digest: sha256:$(sha256sum chart.tgz | cut -c1-64)"
-        );
-        let (upload, module) = match &self.chart.origin {
-            Origin::Folder => (
-                format!("COPYFILE_DISABLE=1 tar -czf chart.tgz chart\n{upload}"),
-                config_map,
-            ),
-            Origin::Archive => (upload, config_map),
-            Origin::Registry(reference) => (
-                String::new(),
-                format!(
-                    "oci: {{reference: '{reference}'}}, digest: {}",
-                    Digest::of(&self.chart.bytes)
-                ),
-            ),
+        let source = match &self.chart.origin {
+            Origin::Folder | Origin::Archive => String::new(),
+            Origin::Registry(reference) => format!(" --oci '{reference}'"),
         };
         format!(
-            r#"{upload}module="{module}"
-mkdir -p deploy && sed "s|{{file: {file}}}|{{$module}}|" configurator.yaml > deploy/configurator.yaml
+            "mkdir -p deploy && configurator pack -f configurator.yaml{source} > deploy/configurator.yaml
 configurator rbac --separate -f crd.yaml -f deploy | kubectl apply --server-side -f - -f crd.yaml
 kubectl wait --for=condition=Established -f crd.yaml
 kubectl apply --server-side --force-conflicts -f deploy
-kubectl apply --server-side -f sample.yaml"#,
-            file = self.chart.file(),
+kubectl apply --server-side -f sample.yaml"
         )
     }
 
@@ -73,8 +51,8 @@ These commands expect a host in the namespace `configurator`.
 kubectl get -f sample.yaml
 ```
 
-For a chart in a registry, skip the ConfigMap and set `module="oci: {{reference: REGISTRY/CHART:VERSION}}"`. A private registry also needs
-`pullSecret: {{namespace: configurator, name: SECRET}}` next to `reference`.
+`pack` puts the chart into a ConfigMap, which holds 1 MiB. Upload a larger chart with `configurator push {file} REFERENCE`, and add
+`--oci REFERENCE` to `pack`. A private registry also needs `pullSecret: {{namespace: configurator, name: SECRET}}` next to `reference`.
 
 ## Update the chart
 

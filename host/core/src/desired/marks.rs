@@ -97,6 +97,18 @@ impl SetId {
             None => controller_of(object).map_or(MemberOwner::Unowned, MemberOwner::Other),
         }
     }
+
+    /// Works like [`owner_of`](Self::owner_of) for the set of the owner with this uid. An object that an earlier operator has created for
+    /// that very owner counts as unowned.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn owner_for(&self, object: &Value, uid: &str) -> MemberOwner {
+        let is_child = controller_in(object).is_some_and(|owner| field::text(owner, "/uid") == uid);
+        match label(object, PART_OF) {
+            None if is_child => MemberOwner::Unowned,
+            _ => self.owner_of(object),
+        }
+    }
 }
 
 impl fmt::Display for SetId {
@@ -258,12 +270,16 @@ pub fn is_true(object: &Value, name: &str) -> bool {
     annotation(object, name) == Some("true")
 }
 
+fn controller_in(object: &Value) -> Option<&Value> {
+    let owners = field::at(object, "/metadata/ownerReferences")?.as_array()?;
+    owners
+        .iter()
+        .find(|owner| owner.get("controller") == Some(&Value::Bool(true)))
+}
+
 /// Returns the kind and name of an object's controller.
 fn controller_of(object: &Value) -> Option<String> {
-    let owners = field::at(object, "/metadata/ownerReferences")?.as_array()?;
-    let controller = owners
-        .iter()
-        .find(|owner| owner.get("controller") == Some(&Value::Bool(true)))?;
+    let controller = controller_in(object)?;
     let text = |field: &str| controller.get(field).and_then(Value::as_str);
     Some(format!(
         "the {} {}",
@@ -356,5 +372,13 @@ mod tests {
             expect![[r#"Other("the ReplicaSet b")"#]],
         );
         check(json!({"metadata": {"name": "a"}}), expect!["Unowned"]);
+    }
+
+    #[test]
+    fn only_the_uid_of_the_owner_makes_a_child_unowned() {
+        let child = json!({"metadata": {"ownerReferences": [{"kind": "App", "name": "a", "uid": "1", "controller": true}]}});
+        assert_eq!(set().1.owner_for(&child, "1"), MemberOwner::Unowned);
+        let other = MemberOwner::Other("the App a".to_owned());
+        assert_eq!(set().1.owner_for(&child, "2"), other);
     }
 }

@@ -5,6 +5,7 @@
 
 use serde_json::Value;
 
+use super::field_paths::transfer;
 use super::marks::{self, RESERVED};
 use super::{Content, DesiredSet, Termination, normalize};
 use crate::document::Document;
@@ -53,6 +54,18 @@ pub fn remove_reference(object: &mut Value, uid: &str) -> bool {
         }
     }
     true
+}
+
+/// Returns `managedFields` after the manager `set` has taken the reference to this uid from whoever wrote it. Its next apply then removes
+/// the reference, unless the entry has it. Returns `None` if no other manager has it.
+#[must_use]
+pub fn reclaim_reference(live: &Value, uid: &str, set: &str) -> Option<Value> {
+    let item = format!("k:{}", serde_json::json!({"uid": uid}));
+    transfer(
+        live,
+        set,
+        |field| matches!(field.steps[..], ["f:metadata", "f:ownerReferences", step, ..] if step == item),
+    )
 }
 
 impl DesiredSet {

@@ -144,6 +144,19 @@ impl Members {
         has_changed
     }
 
+    /// Returns whether the host retains a member after the deletion of its owner or its entry.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn retains(
+        &self,
+        key: &MemberKey,
+        member: &Member,
+        policy: super::deletion::TerminationPolicy,
+    ) -> bool {
+        super::removal::is_retained(key, member.facts.on_delete, policy)
+            || self.standing(key).is_some_and(|standing| standing.is_kept)
+    }
+
     /// Returns the first workload of a graph that may still run Pods of an older template.
     pub(super) fn first_rollout<'g>(&self, graph: &'g Graph) -> Option<&'g MemberKey> {
         let mut keys = graph.entries().iter().map(|entry| &entry.key);

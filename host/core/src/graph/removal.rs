@@ -91,12 +91,12 @@ impl<'a> Removal<'a> {
     ) -> Vec<(MemberKey, RemovalState)> {
         self.sort();
         let mut deleted = self.members.iter().filter(|(key, member, _)| {
-            !is_retained(key, member.facts.on_delete, self.policy) && all.hold(key).is_none()
+            !all.retains(key, member, self.policy) && all.hold(key).is_none()
         });
         let first = deleted.next().map(|(key, member, _)| (*key, member.rank()));
         let mut states = Vec::with_capacity(self.members.len());
         for (key, member, observation) in &self.members {
-            let retains = is_retained(key, member.facts.on_delete, self.policy);
+            let retains = all.retains(key, member, self.policy);
             let state = match first {
                 Some((blocker, rank)) if !retains && member.rank() > rank => {
                     RemovalState::Blocked {

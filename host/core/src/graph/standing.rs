@@ -14,6 +14,8 @@ pub struct Standing {
     pub failure: Option<String>,
     /// True if the member had its current entry, and another client has changed or deleted it since.
     pub needs_repair: bool,
+    /// True if a mark on the member itself retains it.
+    pub is_kept: bool,
 }
 
 /// An incomplete rollout. The old Pods may need members that have lost their entries, so the set prunes nothing.

@@ -41,6 +41,34 @@ on_both!(kept_members_lose_their_owner, async |scene: Scene| {
 });
 
 on_both!(
+    an_earlier_child_of_the_owner_moves_in,
+    async |scene: Scene| {
+        scene.apply_until_ready(json!([entry("a", "")])).await?;
+        let mut child = referring(&scene, "b").await?["object"].take();
+        child["metadata"]["namespace"] = json!(scene.name);
+        child["metadata"]["ownerReferences"][0]["controller"] = json!(true);
+        let references = child["metadata"]
+            .as_object_mut()
+            .unwrap()
+            .remove("ownerReferences");
+        scene.world.apply(&child).await?;
+        let patch = json!({"metadata": {"ownerReferences": references}});
+        (scene.patch_externally("v1", "ConfigMap", "b", patch)).await?;
+        scene.owner("web", json!([entry("b", "new")])).await?;
+        let failure = scene.failure("web").await?;
+        ensure!(failure.contains("belongs to no set"), "{failure}");
+        let adopting = merged(
+            entry("b", "new"),
+            json!({"onExisting": "adopt", "onDelete": "retain"}),
+        );
+        scene.owner("web", json!([adopting])).await?;
+        let member = scene.until_field(CONFIG_MAP, "b", "/data/text", json!("new"));
+        ensure!(member.await?.pointer(REFERENCES).is_none());
+        scene.world.stop().await
+    }
+);
+
+on_both!(
     a_suspended_set_has_no_owner_references,
     async |scene: Scene| {
         scene.apply_until_ready(json!([entry("a", "")])).await?;
@@ -99,12 +127,15 @@ async fn an_integer_that_a_server_would_round_is_refused() -> Result<()> {
 #[tokio::test(start_paused = true)]
 async fn an_event_names_the_null_of_a_secret() -> Result<()> {
     let scene = Scene::embedded("shop").await?;
-    let object = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a"}, "data": {"password": null, "user": "YWRh"}});
+    let object = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a"}, "data": {"password": null, "user": "YWRh"}, "stringData": {"token": null}});
     scene
         .owner("web", json!([{"name": "a", "object": object}]))
         .await?;
     let messages = scene.events("EmptySecretValue").await?;
-    ensure!(messages[0].contains("a null for password,"), "{messages:?}");
+    ensure!(
+        messages[0].contains("a null for password, token,"),
+        "{messages:?}"
+    );
     scene.world.stop().await
 }
 
