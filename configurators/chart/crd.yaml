@@ -33,10 +33,13 @@ spec:
                   items:
                     type: object
                     required: [kind, name]
+                    # The host refuses any other field by name.
+                    x-kubernetes-preserve-unknown-fields: true
                     properties:
                       kind: {type: string, enum: [Secret, ConfigMap]}
                       name: {type: string}
                       key: {type: string, description: The default is values.yaml.}
+                      valuesKey: {type: string, description: The name that Flux has for key.}
                       targetPath: {type: string, description: A path such as auth.password that gets the text of the key.}
                       optional: {type: boolean, description: Allows the object or the key to be absent.}
             status:

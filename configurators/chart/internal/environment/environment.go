@@ -30,6 +30,8 @@ type Options struct {
 	Stored      State
 	Previous    []manifest.Object
 	NewRevision bool
+	// MustRender is true if the revision needs another render, whatever the cluster has.
+	MustRender bool
 }
 
 // State is what a render has used of the cluster. It can contain Secrets.
@@ -57,7 +59,7 @@ func Open(cluster *configurator.Cluster, options Options) (*Environment, error) 
 	for _, stored := range options.Stored.Lookups {
 		queries = append(queries, stored.Query)
 	}
-	mustRender := options.NewRevision || discovery.changed()
+	mustRender := options.NewRevision || options.MustRender || discovery.changed()
 	if !mustRender {
 		if err := e.lookups.read(queries, false); err != nil {
 			return nil, err

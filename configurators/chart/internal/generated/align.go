@@ -1,7 +1,6 @@
 package generated
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -9,119 +8,124 @@ import (
 	"unicode/utf8"
 )
 
-const maxPatternBytes = 4096
+const pemBlock = `-----BEGIN[^-]+-----[^-]+-----END[^-]+-----`
 
-// align returns the text that a live field has in place of each hole, as far as it can be found.
-// The rest of the field may differ too.
-func align(f *field, live string) map[*hole]string {
+var leadingBlock = regexp.MustCompile(`^` + pemBlock)
+
+// align returns the text that another version of a field has in place of each hole. That version differs only in its holes, or it has
+// the hole's label exactly once.
+func align(f *field, other string) map[*hole]string {
 	own, spans := f.text, spansOf(f.holes)
 	for spans[0].start > 0 && spans[len(spans)-1].end < len(own) {
 		ours, wrapped := unwrap(own)
-		theirs, alsoWrapped := unwrap(live)
+		theirs, alsoWrapped := unwrap(other)
 		if !wrapped || !alsoWrapped {
 			break
 		}
-		own, live = ours, theirs
+		own, other = ours, theirs
 		for i, s := range spans {
 			spans[i] = span{s.start - len(opening), s.end - len(opening)}
 		}
 	}
-	found := map[*hole]string{}
-	if spans[0] == (span{0, len(own)}) {
-		if live != "" {
-			found[f.holes[0]] = live
-		}
-		return found
+	text, offsets := mask(own, spans)
+	texts := []string{other}
+	if spans[0] != (span{0, len(own)}) {
+		texts = fill(text, spans, other)
 	}
-	var taken []span
-	for _, c := range candidates(own, spans, live) {
-		if h := f.holes[c.hole]; found[h] == "" && !slices.ContainsFunc(taken, c.overlaps) {
-			found[h], taken = c.of(live), append(taken, c.span)
+	found := map[*hole]string{}
+	for i, h := range f.holes {
+		if texts != nil {
+			found[h] = texts[i]
+		} else if !slices.ContainsFunc(h.calls, func(c *call) bool { return c.isAbsentFrom(text, other) }) {
+			found[h] = findLabel(text, spans, offsets, i, other)
+		}
+		if blocks := blocksIn(found[h], h.key); h.isPEM() && len(blocks) == 1 {
+			found[h] = blocks[0]
+		} else if h.isPEM() && (len(f.holes) == 1 || wordBefore(text[:offsets[i]]) == "") && (len(h.plain.items) == 0 || strings.Trim(text, masked+"\n") == "") {
+			// A bundle has no labels.
+			found[h] = blockAt(h, other)
 		}
 	}
 	return found
 }
 
-// candidate is a part of a live text that may correspond to a hole.
-type candidate struct {
-	span
-	hole  int
-	score float64
+// isAbsentFrom reports whether only our text names the item for which a call draws.
+func (c *call) isAbsentFrom(ours, theirs string) bool {
+	return slices.ContainsFunc(c.items, func(i item) bool { return strings.Contains(ours, i.name) && !strings.Contains(theirs, i.name) })
 }
 
-// candidates returns the candidates of all holes, with the best first.
-func candidates(own string, holes []span, live string) (all []candidate) {
-	settings, _ := mask(own, holes)
-	around := func(text string, s span) weights { return contextsOf(text, []span{s})[0].weights() }
-	theirs := map[span]weights{}
-	for i, hole := range holes {
-		ours := around(own, hole)
-		// A line that differs only in its holes has no other reading.
-		var exact []span
-		for rank, pattern := range patterns(own, holes, i) {
-			if len(pattern) > maxPatternBytes {
-				continue
-			}
-			compiled, err := regexp.Compile(pattern)
-			if err != nil {
-				continue // The hole is too long for this pattern.
-			}
-			for _, match := range compiled.FindAllStringSubmatchIndex(live, maxCalls) {
-				s := span{match[2], match[3]}
-				if rank == 0 {
-					exact = append(exact, span{match[0], match[1]})
-				} else if slices.ContainsFunc(exact, s.overlaps) {
-					continue
-				}
-				// A line that our render has too is a fixed setting with a similar name.
-				if !balanced(s.of(live)) || strings.Contains("\n"+settings+"\n", "\n"+lineAt(live, s.start).of(live)+"\n") {
-					continue
-				}
-				if theirs[s] == nil {
-					theirs[s] = around(live, s)
-				}
-				if score := ours.similarity(theirs[s]); rank < loosest || score > 0 && !strings.Contains(settings, s.of(live)) {
-					all = append(all, candidate{s, i, score - 0.05*float64(rank)})
+// fill returns the words that turn a masked text into another one, or nil. The spans suggest their lengths.
+func fill(text string, spans []span, other string) (words []string) {
+	parts := strings.Split(text, masked)
+	rest, ok := strings.CutPrefix(other, parts[0])
+	if !ok || len(parts) != len(spans)+1 {
+		return nil
+	}
+	for i, part := range parts[1:] {
+		isFollowed := func(size int) bool {
+			return size <= len(rest) && strings.HasPrefix(rest[size:], part) && (i < len(spans)-1 || rest[size:] == part)
+		}
+		size := len(leadingBlock.FindString(rest))
+		if size == 0 {
+			if size = spans[i].end - spans[i].start; !isFollowed(size) || strings.Contains(rest[:size], "\n") {
+				for size = 1; size <= len(rest) && !isFollowed(size) && rest[size-1] > ' '; size++ {
 				}
 			}
 		}
+		if !isFollowed(size) || !balanced(rest[:size]) || strings.HasSuffix(rest[:size], "\n") {
+			return nil
+		}
+		words, rest = append(words, rest[:size]), rest[size+len(part):]
 	}
-	slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Compare(b.score, a.score) })
-	return all
+	return words
 }
 
-// loosest is the highest index among the patterns.
-const loosest = 4
-
-// patterns returns regular expressions that capture the counterpart of one span, with the strictest first.
-func patterns(text string, spans []span, index int) (all []string) {
-	target := spans[index]
-	line := span{lineAt(text, target.start).start, lineAt(text, target.end).end}
-	sized := func(s span) string { return fmt.Sprintf(".{%d}", utf8.RuneCountInString(s.of(text))) }
-	for _, wildcard := range []func(span) string{sized, func(span) string { return ".+?" }} {
-		pattern, done := "(?m)^", line.start
-		for _, s := range spans {
-			if s == target {
-				pattern, done = pattern+regexp.QuoteMeta(text[done:s.start])+"("+wildcard(s)+")", s.end
-			} else if s.start >= done && s.end <= line.end {
-				pattern, done = pattern+regexp.QuoteMeta(text[done:s.start])+wildcard(s), s.end
+// findLabel returns the text that follows the label of one hole in another text, or nothing if that is ambiguous.
+func findLabel(text string, spans []span, offsets []int, index int, other string) string {
+	offset := offsets[index]
+	ours, line := labelAt(text, offset), lineAt(text, offset)
+	quote := func(text string) string { return strings.ReplaceAll(regexp.QuoteMeta(text), masked, ".+?") }
+	headings, err := regexp.Compile("^" + quote(strings.Join(ours.headings, "\n")) + "$")
+	end := "$"
+	if next, size := utf8.DecodeRuneInString(text[offset+1 : line.end]); size > 0 {
+		end = "(?:$|" + quote(string(next)) + ")"
+	}
+	sized := fmt.Sprintf(`[0-9A-Za-z]{%d}\b`, min(spans[index].end-spans[index].start, 1000))
+	// The whole line comes first. Then it is enough that the label is the same.
+	patterns := []string{"^" + quote(text[line.start:offset]) + "(" + pemBlock + "|" + sized + `|\S+?)` + quote(text[offset+1:line.end]) + "$"}
+	if ours.word != "" {
+		patterns = append(patterns, "(?:^|["+separators+"])"+quote(ours.word)+"("+pemBlock+"|"+sized+"|.+?)"+end)
+	}
+	for i, pattern := range patterns {
+		compiled, invalid := regexp.Compile("(?m)" + pattern)
+		isTwice := slices.ContainsFunc(offsets, func(at int) bool {
+			theirs := labelAt(text, at)
+			return at != offset && theirs.word == ours.word && slices.Equal(theirs.headings, ours.headings) && (i > 0 || theirs.line == ours.line)
+		})
+		if err != nil || invalid != nil || isTwice {
+			continue
+		}
+		var found []string
+		for _, match := range compiled.FindAllStringSubmatchIndex(other, -1) {
+			s := span{match[2], match[3]}
+			// A line that our text has too is a fixed setting.
+			isFixed := strings.Contains("\n"+text+"\n", "\n"+lineAt(other, s.start).of(other)+"\n")
+			if !isFixed && balanced(s.of(other)) && headings.MatchString(strings.Join(labelAt(other, s.start).headings, "\n")) {
+				found = append(found, s.of(other))
 			}
 		}
-		all = append(all, pattern+regexp.QuoteMeta(text[done:line.end])+"$")
-	}
-	// If the line has changed, the previous word and the delimiters remain, or at least the delimiters and the length.
-	before, end := text[line.start:target.start], "$"
-	if next, size := utf8.DecodeRuneInString(text[target.end:line.end]); size > 0 {
-		end = "(?:$|" + regexp.QuoteMeta(string(next)) + ")"
-	}
-	word := fmt.Sprintf(`([0-9A-Za-z]{%d})\b`, target.end-target.start)
-	if previous := wordSpans(before); len(previous) > 0 {
-		last := previous[len(previous)-1]
-		key := `(?m)\b` + regexp.QuoteMeta(before[last.start:])
-		all = append(all, key+word, key+"(.+?)"+end)
-		if target.end-target.start >= minTraceable && last.end < len(before) {
-			all = append(all, "(?m)"+regexp.QuoteMeta(before[last.end:])+word+end)
+		if len(found) == 1 {
+			return found[0]
 		}
 	}
-	return all
+	return ""
+}
+
+// blockAt returns the PEM block that has the position of a hole's block.
+func blockAt(h *hole, text string) string {
+	index := slices.IndexFunc(blocksIn(h.field.text, h.key), func(block string) bool { return marker(block) == h.text() })
+	if blocks := blocksIn(text, h.key); index >= 0 && index < len(blocks) {
+		return blocks[index]
+	}
+	return ""
 }

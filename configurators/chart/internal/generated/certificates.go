@@ -108,7 +108,7 @@ func (p *pass) certificate(r request) (certificate, error) {
 		return have != nil && sameSubject(have, wanted) &&
 			(r.key == nil || slices.ContainsFunc(keys, draft) || belongsTo(*r.key, have)) &&
 			(r.issuer == nil || slices.ContainsFunc(issuers, draft) || signedBy(have, parseCertificate(r.issuer.Cert))) &&
-			(d.Draft || !p.run.NewRevision || !due(have, p.run.Now) || !p.run.stores(d.Value))
+			(d.Draft || !p.run.Renew || !due(have, p.run.Now) || !p.run.stores(d.Value))
 	}
 	c, err := p.draw(r.kind, digest(r.name, r.ips, r.dns, r.days), slices.Concat(issuers, keys), suits, func(c *call) error {
 		return p.issue(c, r, wanted)

@@ -5,11 +5,13 @@ package generated_test
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"text/template"
 
 	"configurator.dev/chart/internal/archive/archivetest"
+	"configurator.dev/chart/internal/generated"
 	"configurator.dev/chart/internal/notes"
 )
 
@@ -42,5 +44,42 @@ func TestPublicChartsKeepTheirValues(t *testing.T) {
 	}
 	if rendered == 0 {
 		t.Fatal("no chart beside CONFIGURATOR_TEST_CHARTS renders; see tests/tiers/README.md")
+	}
+}
+
+// The folder has a folder for each chart, and in it one for each version, in the order of their names.
+func TestUpgradesOfPublicChartsLoseNoValue(t *testing.T) {
+	upgrades, stalls := 0, 0
+	for _, folder := range must(filepath.Glob(filepath.Join(os.Getenv("CONFIGURATOR_TEST_CHART_VERSIONS"), "*"))) {
+		t.Run(filepath.Base(folder), func(t *testing.T) {
+			r, before := newRelease(t), fields(nil)
+			for _, version := range must(filepath.Glob(filepath.Join(folder, "*"))) {
+				c := archivetest.Path(t, version)
+				if _, err := r.pass(c, nil)(template.FuncMap{}); err != nil {
+					t.Logf("%s does not render: %.100v", filepath.Base(version), err)
+					continue
+				}
+				options, secrets := generated.Options{State: r.state}, r.state.Secrets()
+				conflict := r.conflict(c, nil, options)
+				if conflict != nil {
+					stalls++
+					t.Logf("%s stalls: changed %v, dropped %v, added %v", filepath.Base(version), conflict.Changed, conflict.Dropped, conflict.Added)
+					options.Accepted = append(conflict.Changed, conflict.Added...)
+				}
+				after := r.revision(c, nil, options)
+				for path, text := range before {
+					if now, exists := after[path]; exists && conflict == nil && now != text && slices.Contains(secrets, text) && !strings.Contains(text, "CERTIFICATE") && !strings.Contains(path, "/metadata/") {
+						t.Errorf("%s has changed %s", filepath.Base(version), path)
+					}
+				}
+				if before != nil {
+					upgrades++
+				}
+				before = after
+			}
+		})
+	}
+	if t.Logf("%d of %d upgrades stall", stalls, upgrades); upgrades == 0 {
+		t.Fatal("CONFIGURATOR_TEST_CHART_VERSIONS has no two versions of a chart; see tests/tiers/README.md")
 	}
 }

@@ -1,5 +1,8 @@
 // Package generated keeps the random values, keys, certificates and timestamps of a chart.
 //
+// A value belongs to its place: the object, the key, and within a longer text its label. It never moves to another place, unless a person
+// asks for that. A render that may lose one is a [Conflict].
+//
 // A draw is the result of one call of a function such as randAlphaNum. A hole is the part of a
 // rendered field that depends on a draw. [Render] runs the templates in several passes:
 //
@@ -32,6 +35,17 @@ type Options struct {
 	Now   time.Time
 	// NewRevision renews old certificates, and the draws whose purpose is a rollout.
 	NewRevision bool
+	// Renew renews old certificates within a revision.
+	Renew bool
+	// SameValues is true if only the chart can differ from the render of the state.
+	SameValues bool
+	// Previous has the objects that belong to the state.
+	Previous []manifest.Object
+	// A person has accepted new values in Accepted, and wants no existing one to change in Kept.
+	Accepted, Kept []Key
+	Moves          []Move
+	// Found reports whether a lookup of the render has found an object. It may be nil.
+	Found func(manifest.ID) bool
 	// Live returns those of the objects that exist, but are unknown to the state. An ID without a name
 	// stands for the release's objects of that kind. Live may be nil.
 	Live func([]manifest.ID) ([]manifest.Object, error)
@@ -44,7 +58,8 @@ type Options struct {
 // Render calls render with the generating functions until each field has its value. The templates
 // must have passed through [Mark]. After an error, the state serves only for [State.Secrets].
 func Render(render func(template.FuncMap) (manifest.Manifest, error), options Options) (manifest.Manifest, State, error) {
-	r := &run{Options: options, render: render}
+	r := &run{Options: options, render: render, previous: document{manifest: manifest.Manifest{Objects: options.Previous}}}
+	r.Renew = r.Renew || r.NewRevision
 	result, state, err := r.resolve()
 	if err != nil {
 		state = State{Draws: slices.Concat(options.State.Draws, r.failed), Pins: options.State.Pins}
@@ -65,13 +80,14 @@ func Draft(render func(template.FuncMap) (manifest.Manifest, error), options Opt
 // run is one call of [Render].
 type run struct {
 	Options
-	render func(template.FuncMap) (manifest.Manifest, error)
+	render   func(template.FuncMap) (manifest.Manifest, error)
+	previous document
 	// failed has the draws of a pass that failed.
 	failed []draw
 }
 
 func (r *run) resolve() (none manifest.Manifest, _ State, err error) {
-	if r.NewRevision {
+	if r.Renew {
 		if r.State.Draws, err = renew(r.State.Draws, r.Now); err != nil {
 			return none, State{}, err
 		}
@@ -81,7 +97,7 @@ func (r *run) resolve() (none manifest.Manifest, _ State, err error) {
 		return none, State{}, err
 	}
 	if len(guess.calls) > 0 && r.confirm(guess) {
-		return guess.result(r.State.Pins, r.remaining(guess, guess))
+		return guess.result(r.State.Pins, r.remaining(guess, guess), nil)
 	}
 	survey := guess
 	if slices.ContainsFunc(guess.calls, func(c *call) bool { return guess.given[c.Site].Value != "" }) {
@@ -92,7 +108,7 @@ func (r *run) resolve() (none manifest.Manifest, _ State, err error) {
 	if err := survey.locate(); err != nil {
 		return none, State{}, err
 	}
-	match(survey, r.State.Draws, r.Chart == r.State.Chart)
+	r.match(survey, guess)
 	live, err := r.readLive(survey)
 	if err != nil {
 		return none, State{}, err
@@ -104,11 +120,16 @@ func (r *run) resolve() (none manifest.Manifest, _ State, err error) {
 		return none, State{}, err
 	}
 	final.describe(survey)
-	pins, err := live.pins(final, survey)
+	v := review{run: r, survey: survey, final: final, live: live}
+	if v.pins, err = live.pins(final, survey); err == nil {
+		err = v.check()
+	}
 	if err != nil {
 		return none, State{}, err
 	}
-	return final.result(append(pins, r.State.Pins...), append(r.remaining(final, survey), live.passwords(final)...))
+	result, state, err := final.result(append(v.pins, r.State.Pins...), append(r.remaining(final, survey), live.passwords(final)...), v.replaced)
+	state.settled = v.settled
+	return result, state, err
 }
 
 // guess gives each call site the draw that it had in the previous render.
@@ -129,6 +150,9 @@ func (r *run) expired(d draw) bool { return r.NewRevision && d.Volatile }
 
 // confirm reports whether each draw of the guess landed as it did before, and if so links the calls to the state.
 func (r *run) confirm(guess *pass) bool {
+	if r.Chart != r.State.Chart || !r.State.Labeled || len(r.Moves)+len(r.Accepted) > 0 {
+		return false
+	}
 	origins := map[site]*draw{}
 	for i, d := range r.State.Draws {
 		if d.Layout != "" {
@@ -138,7 +162,7 @@ func (r *run) confirm(guess *pass) bool {
 	for _, c := range guess.calls {
 		d := origins[c.Site]
 		switch {
-		case d == nil || d.Args != c.Args || r.Chart != r.State.Chart && (d.Volatile || !c.traced()):
+		case d == nil || d.Args != c.Args:
 			return false
 		case r.expired(*d):
 			// Unlike a variable, a statement that prints its draw cannot start to serve another field.
@@ -165,6 +189,11 @@ func (r *run) assign(survey *pass) plan {
 		next.needed[c.Site] = slices.ContainsFunc(c.holes, func(h *hole) bool { return h.plain == c }) || c.Site.Kind == kindText
 		if c.origin != nil && !(r.NewRevision && c.volatile()) && !(c.showsKey() && !c.origin.hasKey()) {
 			next.given[c.Site] = *c.origin
+			if c.origin.fresh && c.stale() {
+				d := c.draw
+				d.Superseded, d.fresh = c.origin.Superseded, true
+				next.given[c.Site] = d
+			}
 		}
 	}
 	return next

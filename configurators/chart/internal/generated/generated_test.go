@@ -51,68 +51,16 @@ func TestEachFieldKeepsItsSecret(t *testing.T) {
 				}
 				r.changes("same chart", one, r.upgrade(v1, nil))
 				r.equal(r.renders, 1)
-				two := r.upgrade(v2, nil)
+				options := generated.Options{State: r.state}
+				r.equal(r.conflict(v2, nil, options) != nil, expression != `encryptAES "key" "text"`)
+				options.Accepted = []generated.Key{keyOf("s/new")}
+				two := r.revision(v2, nil, options)
 				r.changes("new chart", one, two, "s/new", "s/gone")
-				r.equal(slices.Equal(r.state.Replaced, []string{"the key new of Secret default/s"}), expression != `encryptAES "key" "text"`)
 				r.equal(len(slices.Compact(slices.Sorted(slices.Values([]string{two["s/a"], two["s/b"], two["s/new"], one["s/gone"]})))), 4)
 				r.changes("rollback", one, r.upgrade(v1, nil))
 			})
 		}
 	}
-}
-
-// A, B and N are draws. A and B keep their values, and N is new.
-func TestSecretsFollowEditsAndMoves(t *testing.T) {
-	file := func(lines ...string) string { return secret("s", "conf: |\n    "+strings.Join(lines, "\n    ")) }
-	args := func(items string) string {
-		return "apiVersion: v1\nkind: Pod\nmetadata: {name: p}\nspec: {args: [" + items + "]}"
-	}
-	for name, c := range map[string]struct {
-		before, after string
-		sameField     bool
-	}{
-		"ini":            {file("[db]", "port=1", "password=<A>", "[cache]", "port=2", "password=<B>"), file("[mail]", "port=1", "password=<N>", "[cache]", "port=3", "password=<B>", "[db]", "tls=on", "password=<A>"), true},
-		"yaml":           {file("- password: <A>", "  user: ann", "- password: <B>", "  user: bob"), file("- password: <N>", "  user: eve", "- password: <B>", "  user: bob", "- password: <A>", "  role: x", "  user: ann"), true},
-		"json":           {file(`{"db":{"pw":"<A>","port":1},"mq":{"pw":"<B>"}}`), file(`{"api":{"pw":"<N>"},"mq":{"n":2,"pw":"<B>"},"db":{"pw":"<A>","port":3}}`), true},
-		"url":            {secret("s", "url: pg://ann:<A>@db:1/x?token=<B>"), secret("s", "url: pg://bob:<A>@other:2/x?ssl=on&token=<B>"), true},
-		"arguments":      {args("--db, <A>, --mq=<B>"), args("--api=<N>, --mq=<B>, -v, --db, <A>"), true},
-		"into a file":    {secret("s", "db-password: <A>", "cachePassword: <B>"), file("api_password=<N>", "cache_password=<B>", "db_password=<A>"), false},
-		"into a url":     {secret("s", "password: <A>", "token: <B>"), secret("s", "salt: <N>", "token: <B>", "url: pg://u:<A>@db"), false},
-		"renamed object": {secret("db", "pw: <A>") + secret("mq", "pw: <B>"), secret("api-auth", "pw: <N>") + secret("mq-auth", "pw: <B>") + secret("db-auth", "pw: <A>"), false},
-		"renamed key":    {secret("s", "password: <A>", "token: <B>"), secret("s", "salt: <N>", "api-token: <B>", "db-password: <A>"), false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			draws := regexp.MustCompile(`<(.)>`)
-			drawn := func(text string) files { return files{"s.yaml": draws.ReplaceAllString(text, random)} }
-			// B does not fit the function.
-			fixed := strings.NewReplacer("<A>", "AAAAbbbbCCCC1111", "<B>", "b-b.b")
-			want := newRelease(t).helm(chart(t, files{"s.yaml": fixed.Replace(c.after)}), nil)
-			check := func(got fields) {
-				t.Helper()
-				for path, text := range want {
-					pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(text), "<N>", `\w{16}`) + "$"
-					if !regexp.MustCompile(pattern).MatchString(got[path]) || strings.Count(got[path], "AAAAb") != strings.Count(text, "AAAAb") {
-						t.Errorf("%s is %q, want %q", path, got[path], text)
-					}
-				}
-			}
-			r, installed := newRelease(t), chart(t, files{"s.yaml": fixed.Replace(c.before)})
-			one := r.helm(installed, nil)
-			r.changes("adoption", one, r.adopt(chart(t, drawn(c.before)), nil, false))
-			check(r.upgrade(chart(t, drawn(c.after)), nil))
-			r.changes("rollback", one, r.upgrade(chart(t, drawn(c.before)), nil))
-			if c.sameField {
-				check(r.adopt(chart(t, drawn(c.after)), nil, false))
-			}
-		})
-	}
-}
-
-func TestVariablesIdentifySecretsThatMove(t *testing.T) {
-	r := newRelease(t)
-	one := r.upgrade(chart(t, files{"a.yaml": `{{ $a := uuidv4 }}{{ $b := uuidv4 }}` + secret("s", "one: {{ $a }}", "two: {{ $b }}")}), nil)
-	two := r.upgrade(chart(t, files{"b.yaml": `{{ $c := uuidv4 }}{{ $b := uuidv4 }}{{ $a := uuidv4 }}` + secret("t", "c: x={{ $c }}", "d: x={{ $b }},z={{ $a }}")}), nil)
-	r.equal(two["t/d"], "x="+one["s/two"]+",z="+one["s/one"])
 }
 
 func TestPasswordOfTheUserWins(t *testing.T) {
@@ -135,7 +83,6 @@ func TestSecretOfARemovedFeatureWaitsForIt(t *testing.T) {
 		"conditions": secret("s", "{{ if .Values.ann }}ann: "+random+"{{ end }}", "{{ if .Values.bob }}bob: "+random+"{{ end }}"),
 		"keys":       secret("s", each("\n  {{ $name }}: "+random)),
 		"objects":    each(secret("{{ $name }}", "p: "+random)),
-		"lines":      secret("s", "users: |", each("\n    user {{ $name }} password "+random)),
 		"lookups":    secret("s", each("\n  {{ $name }}: {{ include `kept` $name }}")),
 	} {
 		t.Run(name, func(t *testing.T) {

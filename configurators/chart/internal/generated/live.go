@@ -15,14 +15,39 @@ type live struct {
 	survey *pass
 	// replaced has the calls whose value is new in all fields that show it.
 	replaced map[site]bool
+	// found has the calls of the survey for which a field has a value.
+	found map[*call]bool
+	// previous has the fields that come from the previous objects, and moved those that a person has given to another key.
+	previous, moved map[fieldID]bool
 }
 
-// readLive reads the objects that have holes, and the configuration that checksums may cover.
-func (r *run) readLive(survey *pass) (*live, error) {
-	l := &live{survey: survey, replaced: map[site]bool{}}
-	if r.Live == nil {
-		return l, nil
+// add makes a text the live content of a field.
+func (l *live) add(id fieldID, text string) {
+	if l.field(id) == nil {
+		f := &field{fieldID: id, text: text}
+		l.all, l.byID[id] = append(l.all, f), []*field{f}
 	}
+}
+
+func (r *run) readLive(survey *pass) (_ *live, err error) {
+	l := &live{survey: survey, replaced: map[site]bool{}, found: map[*call]bool{}, previous: map[fieldID]bool{}, moved: map[fieldID]bool{}}
+	if r.Live != nil {
+		l.manifest.Objects, err = r.liveObjects(survey)
+	}
+	for _, from := range l.fields() {
+		for _, to := range survey.secretsFirst() {
+			if slices.ContainsFunc(r.Moves, func(m Move) bool { return m.links(to.fieldID, from.fieldID) }) {
+				l.add(to.fieldID, from.text)
+				l.moved[from.fieldID] = true
+			}
+		}
+	}
+	l.addPrevious(r)
+	return l, err
+}
+
+// liveObjects reads the objects that have holes, and the configuration that checksums may cover.
+func (r *run) liveObjects(survey *pass) (live []manifest.Object, err error) {
 	objects, names := survey.manifest.Objects, survey.maskedNames()
 	isApplied := func(object manifest.Object) bool { return object.ID.Name != "" && (r.Skips == nil || !r.Skips(object)) }
 	var ids []manifest.ID
@@ -42,7 +67,7 @@ func (r *run) readLive(survey *pass) (*live, error) {
 		}
 	}
 	if len(ids) == 0 {
-		return l, nil
+		return nil, nil
 	}
 	found, err := r.Live(ids)
 	if err != nil {
@@ -65,11 +90,11 @@ func (r *run) readLive(survey *pass) (*live, error) {
 			return id == object.ID
 		})
 		if at >= 0 {
-			l.manifest.Objects = append(l.manifest.Objects, manifest.Object{ID: object.ID, Content: found[at].Content})
+			live = append(live, manifest.Object{ID: object.ID, Content: found[at].Content})
 			found = slices.Delete(found, at, at+1)
 		}
 	}
-	return l, nil
+	return live, nil
 }
 
 // at returns the live field for a field of any pass, or nil.
@@ -84,13 +109,13 @@ func (l *live) at(f *field) *field {
 func (l *live) known(c *call) bool {
 	seen := l.survey.bySite[c.Site]
 	return seen != nil && seen.origin != nil && slices.ContainsFunc(seen.origin.Places, func(at place) bool {
-		return l.survey.field(at.fieldID) != nil && l.field(at.fieldID) == nil
+		return l.survey.field(at.fieldID) != nil && (l.field(at.fieldID) == nil || l.previous[at.fieldID])
 	})
 }
 
 // recover replaces the planned draws with the values of the live objects.
 func (l *live) recover(survey *pass, given map[site]draw) {
-	if len(l.manifest.Objects) == 0 {
+	if len(l.fields()) == 0 {
 		return
 	}
 	values, keys := map[*call]string{}, map[*call]string{}
@@ -101,24 +126,31 @@ func (l *live) recover(survey *pass, given map[site]draw) {
 		}
 		texts := align(f, other.text)
 		for _, h := range f.holes {
-			c, text, into := h.plain, collapse(texts[h]), values
-			if c == nil {
-				continue
-			} else if h.key || c.Site.Kind.certificate() {
-				text = liveBlock(h, other.text)
+			for _, c := range h.calls {
+				l.found[c] = l.found[c] || texts[h] != ""
 			}
-			if h.key && c.Site.Kind.certificate() {
+			into := values
+			if h.plain == nil {
+				continue
+			} else if h.key && h.plain.Site.Kind.certificate() {
 				into = keys
 			}
-			if into[c] == "" {
-				into[c] = text
+			if into[h.plain] == "" {
+				into[h.plain] = collapse(texts[h])
 			}
 		}
 	}
 	for _, c := range survey.calls {
-		// The state may have the key of a certificate whose live objects lack it.
-		stored := c.Site.Kind.certificate() && given[c.Site].Value == values[c]
-		if d, ok := c.recovered(values[c], keys[c]); ok && !stored && !l.known(c) {
+		// The state may know more about a value, such as the key of a certificate.
+		stored := slices.IndexFunc(survey.run.State.Draws, func(d draw) bool {
+			return d.Site.Kind == c.Site.Kind && values[c] != "" && slices.Contains([]string{d.Value, d.Pinned, d.Superseded, marker(d.Value)}, values[c])
+		})
+		switch d, ok := c.recovered(values[c], keys[c]); {
+		case l.known(c):
+		case stored >= 0 && (keys[c] == "" || survey.run.State.Draws[stored].hasKey()):
+			c.origin = &survey.run.State.Draws[stored]
+			given[c.Site] = *c.origin
+		case ok:
 			given[c.Site] = d
 		}
 		plain := slices.DeleteFunc(slices.Clone(c.holes), func(h *hole) bool { return h.plain != c })
@@ -143,7 +175,7 @@ func (c *call) recovered(text, key string) (draw, bool) {
 		return d, parseCertificate(text) != nil && (keyIsInput || !c.showsKey() || d.hasKey())
 	case c.Site.Kind == kindHash:
 		d.Value, d.Args = hashVersion+text, ""
-	case !c.fits(text) && (c.Site.Kind == kindText || c.Site.Kind == kindBytes):
+	case !c.fits(text) && c.Site.Kind.text():
 		d.value = value{Value: c.Value}
 		if len(c.Value) >= minTraceable {
 			d.Pinned = text
@@ -151,15 +183,6 @@ func (c *call) recovered(text, key string) (draw, bool) {
 		return d, true
 	}
 	return d, c.fits(d.Value)
-}
-
-// liveBlock returns the PEM block that has the position of a hole's block.
-func liveBlock(h *hole, text string) string {
-	index := slices.IndexFunc(blocksIn(h.field.text, h.key), func(block string) bool { return marker(block) == h.text() })
-	if blocks := blocksIn(text, h.key); index >= 0 && index < len(blocks) {
-		return blocks[index]
-	}
-	return ""
 }
 
 // passwords returns draws for the live passwords that no call drew, usually because the chart looked
@@ -172,16 +195,20 @@ func (l *live) passwords(final *pass) (draws []draw) {
 		if other := l.at(f); other == nil || other.text != f.text || !isSecret(f.Object) || !f.inData() || len(f.holes) > 0 {
 			continue
 		}
-		text, at := unstructured.Replace(f.text), []place{{fieldID: f.fieldID}}
-		if len(text) < minTraceable || len(text) > 256 || !strings.HasPrefix(f.text, opening) || final.run.stores(text) {
-			continue
+		if text := unstructured.Replace(f.text); len(text) >= minTraceable && len(text) <= 256 && strings.HasPrefix(f.text, opening) && !final.run.stores(text) {
+			draws = append(draws, password(f.fieldID, f.text))
 		}
-		d := draw{Site: site{Kind: kindText}, value: value{Value: text}, usage: usage{Places: at}}
-		if strings.Trim(text, alphanumeric) != "" {
-			inner, _ := unwrap(f.text)
-			d.Value, d.Pinned = randomString(alphanumeric, len(text)), collapse(inner)
-		}
-		draws = append(draws, d)
 	}
 	return first(draws, maxCalls)
+}
+
+// password returns a draw for the expanded content of a Secret's key.
+func password(id fieldID, content string) draw {
+	text := unstructured.Replace(content)
+	d := draw{Site: site{Kind: kindText}, value: value{Value: text}, usage: usage{Places: []place{{fieldID: id}}}}
+	if strings.Trim(text, alphanumeric) != "" {
+		inner, _ := unwrap(content)
+		d.Value, d.Pinned = randomString(alphanumeric, max(len(text), minTraceable)), collapse(inner)
+	}
+	return d
 }

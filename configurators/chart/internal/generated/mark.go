@@ -25,7 +25,7 @@ func Mark(name string, source []byte) []byte {
 // IgnoreMarks returns the functions that a marked template needs outside of [Render].
 func IgnoreMarks() template.FuncMap {
 	ignore := func(...any) string { return "" }
-	return template.FuncMap{"_enter": ignore, "_leave": ignore, "_loop": ignore, "_at": ignore}
+	return template.FuncMap{"_enter": ignore, "_leave": ignore, "_loop": ignore, "_at": ignore, "_items": func(_ int, all any) any { return all }}
 }
 
 // reach tells how well a statement identifies a draw.
@@ -55,7 +55,7 @@ func mayDraw(text string) bool {
 	start := 0
 	for i := range len(text) {
 		if !isWord(text[i]) {
-			if isDrawing(text[start:i]) {
+			if isDrawing(text[start:i]) || text[start:i] == "range" {
 				return true
 			}
 			start = i + 1
@@ -64,9 +64,10 @@ func mayDraw(text string) bool {
 	return false
 }
 
-// statement is an action that draws. Without a label, it is the start of a loop around one.
+// statement is an action that draws. Without a label, it is a mark of a loop.
 type statement struct {
 	offset int
+	mark   string
 	label  string
 	reach  reach
 	draws  int
@@ -78,7 +79,7 @@ func markStatements(text string) string {
 	}
 	trees := map[string]*parse.Tree{}
 	file := parse.New("")
-	file.Mode = parse.SkipFuncCheck
+	file.Mode = parse.SkipFuncCheck | parse.ParseComments
 	if _, err := file.Parse(text, "", "", trees); err != nil {
 		return text // Helm reports the error.
 	}
@@ -97,7 +98,7 @@ func markStatements(text string) string {
 	for _, s := range all {
 		out, done = append(out, text[done:s.offset]...), s.offset
 		if s.label == "" {
-			out = append(out, "_loop}}{{"...)
+			out = append(out, s.mark...)
 			continue
 		}
 		if total[s.label] > 1 && s.reach == unique {
@@ -128,16 +129,20 @@ func statements(text, define string, list *parse.ListNode, within reach) (found 
 		case *parse.WithNode:
 			found = append(found, branches(node.BranchNode, within)...)
 		case *parse.RangeNode:
-			if inner := branches(node.BranchNode, repeated); len(inner) > 0 {
-				found = append(append(found, inner...), statement{offset: strings.LastIndex(text[:offset], "range")})
+			inner := branches(node.BranchNode, repeated)
+			if slices.ContainsFunc(inner, func(s statement) bool { return s.label != "" }) {
+				found = append(found, statement{offset: strings.LastIndex(text[:offset], "range"), mark: "_loop}}{{"})
 			}
+			// Any loop may include a template that draws.
+			end := strings.TrimSuffix(text[:strings.LastIndex(text[:node.List.Pos], "}}")], "-")
+			found = append(append(found, inner...), statement{offset: len(end), mark: fmt.Sprintf(" | _items %d ", len(node.Pipe.Decl))})
 		case *parse.ActionNode:
 			if draws := countDraws(node.Pipe); draws > 0 {
 				label := digest(strings.TrimSpace(text[lineAt(text, offset).start:offset]), node.String())
 				if len(node.Pipe.Decl) > 0 {
 					label = node.Pipe.Decl[0].String()
 				}
-				found = append(found, statement{offset, define + label, within, draws})
+				found = append(found, statement{offset, "", define + label, within, draws})
 			}
 		}
 	}

@@ -51,6 +51,8 @@ type frame struct {
 	current statement
 	counts  map[site]int
 	calls   []*call
+	// items has the current element of each loop, with the outermost first.
+	items []item
 }
 
 // call is a draw within a pass.
@@ -59,10 +61,12 @@ type call struct {
 	// alphabet has the characters of a simple draw.
 	alphabet string
 	// other is a different valid value of a simple draw.
-	other  string
-	loop   int
-	holes  []*hole
-	places []place
+	other string
+	loop  int
+	items []item
+	holes []*hole
+	// own has the places that the call shares with no other call of its kind.
+	places, own []place
 	// origin is the stored draw that belongs to this call.
 	origin *draw
 	// inputs are the draws that went into a hash or a certificate.
@@ -76,6 +80,7 @@ func (r *run) pass(next plan) (*pass, error) {
 	funcs := template.FuncMap{
 		"_enter": p.enter,
 		"_leave": func() string { p.frames = p.frames[:max(1, len(p.frames)-1)]; return "" },
+		"_items": p.items,
 		"_loop":  func() string { p.loops++; return "" },
 		"_at": func(label, within string, draws int) string {
 			if label != "" {
@@ -134,7 +139,7 @@ func (p *pass) draw(of kind, args string, inputs []*call, suits func(draw) bool,
 			return nil, fmt.Errorf("the chart generates more than %d values; provide some of them as values", maxCalls)
 		}
 		given, ok := p.given[at]
-		c = &call{draw: draw{Site: at, Reach: within, Position: len(f.calls), Args: args, value: given.value}, loop: p.loops, inputs: inputs}
+		c = &call{draw: draw{Site: at, Reach: within, Args: args, value: given.value}, loop: p.loops, items: f.items, inputs: inputs}
 		if !ok || !p.frozen && (given.Draft && p.needs(at) || !suits(given)) {
 			if err := generate(c); err != nil {
 				return nil, err
@@ -170,6 +175,16 @@ func (c *call) traced() bool {
 	return slices.ContainsFunc(c.holes, func(h *hole) bool { return !h.probed && !h.checksum() })
 }
 
+// public reports whether the draw is in the name of an object.
+func (c *call) public() bool {
+	return slices.ContainsFunc(c.holes, func(h *hole) bool { return h.field.Path == namePath && h.sum == "" })
+}
+
+// stale reports whether the chart now asks for a random text of another length.
+func (c *call) stale() bool {
+	return c.origin != nil && c.Site.Kind.text() && c.origin.Args != "" && c.origin.Pinned == "" && len(c.origin.Value) != len(c.Value)
+}
+
 func (c *call) showsKey() bool {
 	return slices.ContainsFunc(c.holes, func(h *hole) bool { return h.plain == c && h.key })
 }
@@ -189,12 +204,12 @@ func (p *pass) layout(c *call, probed []fieldID) string {
 	var parts []any
 	for _, h := range c.holes {
 		if !h.probed {
-			parts = append(parts, h.field.fieldID, h.tracedContext)
+			parts = append(parts, h.traced)
 		}
 	}
 	for _, id := range probed {
 		if f := p.field(id); f != nil {
-			parts = append(parts, f.text)
+			parts = append(parts, f.text, c.items)
 		}
 	}
 	// A lookup may keep the probed fields as they are, while the call site serves a new field.

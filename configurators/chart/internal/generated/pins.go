@@ -20,7 +20,7 @@ type pin struct {
 
 // pins returns a pin for each hole of the final pass that should keep its live text.
 func (l *live) pins(final, survey *pass) (pins []pin, err error) {
-	if len(l.manifest.Objects) == 0 {
+	if len(l.fields()) == 0 {
 		return nil, nil
 	}
 	if final != survey && slices.ContainsFunc(survey.calls, func(c *call) bool { return slices.ContainsFunc(c.holes, func(h *hole) bool { return h.probed }) }) {
@@ -64,7 +64,7 @@ func (l *live) pins(final, survey *pass) (pins []pin, err error) {
 // unrecovered reports whether a hole depends on a draw, and can differ from it without harm.
 // A certificate must agree with its key, and a hash with a password that is new or that the user sets.
 func (l *live) unrecovered(h *hole) bool {
-	if h.plain != nil && (h.key || h.plain.Site.Kind.certificate()) {
+	if h.isPEM() {
 		return false
 	}
 	return slices.ContainsFunc(h.calls, func(c *call) bool { return c.Site.Kind != kindHash && c.Site.Kind != kindCipher }) &&

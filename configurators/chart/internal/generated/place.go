@@ -1,7 +1,8 @@
 package generated
 
 import (
-	"bytes"
+	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -12,17 +13,130 @@ const masked = "\x00"
 // place is where a draw lands, in terms that outlast a revision.
 type place struct {
 	fieldID
-	context
+	// Label tells the value from others in its field. It is empty if the value fills the field.
+	Label string `json:"label,omitempty"`
+	// Shared is true if another hole of the field has the same label. Line then tells them apart: it is a digest of the line, or of the
+	// whole text if that has the line twice.
+	Shared bool   `json:"shared,omitempty"`
+	Line   string `json:"line,omitempty"`
+	wording
 }
 
-// context has the words around a hole, with the nearest first. It is empty if the hole fills its field.
-type context struct {
-	Before string `json:"before,omitempty"`
-	After  string `json:"after,omitempty"`
-	// Scope has the words of the section headers and the parent keys.
-	Scope string `json:"scope,omitempty"`
-	// Near has the words of neighboring lines in the same block.
-	Near string `json:"near,omitempty"`
+func (p place) whole() bool { return p.Label == "" && p.wording == wording{} }
+
+// same reports whether a stored place is one of this render.
+func (p place) same(now place) bool {
+	return p.fieldID == now.fieldID && p.Label == now.Label && p.wording == wording{} &&
+		(p.Line == now.Line || p.Line == "" || !p.Shared && !now.Shared)
+}
+
+// label has the text that names a hole.
+type label struct {
+	// word is the last word before the hole, with the punctuation that follows it.
+	word string
+	// headings has the keys, the less indented lines and the section that enclose the hole, with the nearest first.
+	headings []string
+	line     string
+}
+
+var (
+	unstructured = strings.NewReplacer(opening, "", closing, "", itemEnd, "")
+	lastWord     = regexp.MustCompile(`[^` + separators + `]*[\pL\pN][^\pL\pN]*$`)
+	lastFlag     = regexp.MustCompile(`(?:^|\n)(-\S+` + itemEnd + `\n)$`)
+	itemIndex    = regexp.MustCompile(`/#\d+`)
+)
+
+// separators has the characters before which a label cannot start, for a regular expression.
+const separators = `\s,;&?{\[` + opening
+
+func wordBefore(text string) string {
+	text = text[max(strings.LastIndex(text, masked)+1, len(text)-512):]
+	if flag := lastFlag.FindStringSubmatch(text); flag != nil {
+		return flag[1]
+	}
+	return lastWord.FindString(text[strings.LastIndexByte(text, '\n')+1:])
+}
+
+// labelAt reads a text as JSON, YAML, INI or the like.
+func labelAt(text string, offset int) label {
+	line := lineAt(text, offset)
+	l := label{word: wordBefore(text[:offset]), line: strings.TrimSpace(unstructured.Replace(line.of(text)))}
+	for i, closed := offset-1, 0; i >= line.start; i-- {
+		switch opens := text[i] == '{' || text[i] == '['; {
+		case text[i] == '}' || text[i] == ']':
+			closed++
+		case opens && closed > 0:
+			closed--
+		case opens && strings.HasSuffix(strings.TrimRight(text[line.start:i], " "), ":"):
+			l.headings = append(l.headings, wordBefore(text[line.start:i]))
+		}
+	}
+	depth := 0
+	above := strings.Split(unstructured.Replace(text[:offset]), "\n")
+	for i, line := range slices.Backward(above) {
+		content, indent := strings.TrimSpace(line), len(line)-len(strings.TrimLeft(line, " \t"))
+		switch {
+		case i == len(above)-1:
+			depth = indent
+		case strings.HasPrefix(content, "[") && strings.HasSuffix(content, "]"):
+			l.headings = append(l.headings, content)
+			return l
+		case indent < depth && content != "" && content[0] != '#':
+			l.headings, depth = append(l.headings, content), indent
+		}
+	}
+	return l
+}
+
+// text returns the label for a draw within these loops.
+func (l label) text(items []item) string {
+	isNamed := slices.ContainsFunc(items, func(i item) bool { return i.name != "" })
+	// The first line of an item may have any of its settings.
+	headings := slices.DeleteFunc(slices.Clone(l.headings), func(line string) bool { return isNamed && strings.HasPrefix(line, "- ") })
+	text := strings.Join(strings.Fields(unstructured.Replace(strings.Join(append(headings, l.word), "/"))), "")
+	names := ""
+	for _, i := range items {
+		if i.name != "" || !slices.ContainsFunc(i.texts, func(own string) bool { return strings.Contains(text, own) }) {
+			names += cmp.Or(i.name, strings.Join(i.texts, ",")) + "\n"
+		}
+	}
+	if text = strings.TrimLeft(names, "\n") + text; text == "" {
+		return ""
+	}
+	return digest(text)
+}
+
+// placesIn returns the place of each of the ordered holes, for each of its calls.
+func placesIn(f *field) (all [][]place) {
+	text, offsets := mask(f.text, spansOf(f.holes))
+	isWhole := !strings.ContainsFunc(text, func(r rune) bool { return r < 128 && isWord(byte(r)) }) && len(f.holes) == 1
+	labels, lines := map[string]int{}, map[string]int{}
+	for i, h := range f.holes {
+		l := labelAt(text, offsets[i])
+		var places []place
+		for _, c := range h.calls {
+			at := place{fieldID: f.fieldID, Line: digest(l.line)}
+			if !isWhole || itemIndex.MatchString(f.Path) {
+				at.Label = l.text(c.items)
+			}
+			if slices.ContainsFunc(c.items, func(i item) bool { return i.name != "" || len(i.texts) > 0 }) {
+				at.Path = itemIndex.ReplaceAllString(f.Path, "/#")
+			}
+			places = append(places, at)
+		}
+		if all = append(all, places); len(places) > 0 {
+			labels[places[0].Label]++
+			lines[places[0].Label+places[0].Line]++
+		}
+	}
+	for _, places := range all {
+		for i, at := range slices.Backward(places) {
+			if places[i].Shared = labels[places[0].Label] > 1; lines[places[0].Label+places[0].Line] > 1 {
+				places[i].Line = digest(text, at.Line)
+			}
+		}
+	}
+	return all
 }
 
 // place derives the places of each call from its holes. Those in Secrets come first.
@@ -30,15 +144,20 @@ func (p *pass) place() {
 	names := p.maskedNames()
 	for _, f := range p.secretsFirst() {
 		f.holes = merged(f.holes)
-		contexts := contextsOf(f.text, spansOf(f.holes))
-		for i, h := range f.holes {
-			at := place{f.fieldID, contexts[i]}
-			if name, ok := names[f.index]; ok {
-				at.Object.Name = name
+		for i, places := range placesIn(f) {
+			h := f.holes[i]
+			if h.checksum() || p.run.Skips != nil && p.run.Skips(p.manifest.Objects[f.index]) {
+				continue
 			}
-			for _, c := range h.calls {
-				if !h.checksum() && len(c.places) < maxPlaces {
-					c.places = union(c.places, []place{at})
+			for j, c := range h.calls {
+				at := places[j]
+				at.Object.Name = cmp.Or(names[f.index], at.Object.Name)
+				h.places = append(h.places, at)
+				if len(c.places) < maxPlaces && !slices.Contains(c.places, at) {
+					c.places = append(c.places, at)
+					if !slices.ContainsFunc(h.calls, func(other *call) bool { return other != c && other.Site.Kind == c.Site.Kind }) {
+						c.own = append(c.own, at)
+					}
 				}
 			}
 		}
@@ -89,112 +208,3 @@ func mask(text string, spans []span) (string, []int) {
 	}
 	return out.String() + text[done:], offsets
 }
-
-var unstructured = strings.NewReplacer(opening, "", closing, "", itemEnd, "")
-
-// contextsOf returns the context of each of the ordered spans.
-func contextsOf(text string, spans []span) (contexts []context) {
-	const window = 4096
-	text, offsets := mask(text, spans)
-	for _, offset := range offsets {
-		above := strings.Split(unstructured.Replace(text[max(0, offset-window):offset]), "\n")
-		below := strings.SplitN(unstructured.Replace(text[offset+1:min(len(text), offset+window)]), "\n", 4)
-		slices.Reverse(above)
-		after := below[0][:strings.IndexAny(below[0]+masked, "}"+masked)]
-		before := words(withoutClosedBlocks(above[0]))
-		slices.Reverse(before)
-		scope, near := surroundings(above, first(below, 3)[1:])
-		join := func(all []string) string { return strings.Join(first(all, 8), " ") }
-		contexts = append(contexts, context{join(before), join(words(after)), join(scope), join(near)})
-	}
-	return contexts
-}
-
-// withoutClosedBlocks removes the JSON objects that end within a line, and their keys.
-func withoutClosedBlocks(line string) string {
-	var kept []byte
-	var starts []int
-	for _, b := range []byte(line) {
-		if b == '{' {
-			starts = append(starts, len(kept))
-		} else if last := len(starts) - 1; b == '}' && last >= 0 {
-			kept, starts = kept[:bytes.LastIndexAny(kept[:starts[last]], ",[{}")+1], starts[:last]
-		}
-		kept = append(kept, b)
-	}
-	return string(kept)
-}
-
-// surroundings reads the lines from a hole's own line upwards, and those below it, as YAML, INI or the like.
-func surroundings(above, below []string) (scope, near []string) {
-	indent := func(line string) int { return len(line) - len(strings.TrimLeft(line, " \t")) }
-	starts := func(line, prefix string) bool { return strings.HasPrefix(line[indent(line):], prefix) }
-	own := indent(above[0])
-	endsBlock := func(line string) bool {
-		return strings.TrimSpace(line) == "" || indent(line) < own || starts(line, "[") || starts(line, "- ") || strings.Contains(line, masked)
-	}
-	depth, inBlock := own, !starts(above[0], "- ")
-	for i, line := range above[1:] {
-		if inBlock = inBlock && i < 2 && !endsBlock(line); inBlock {
-			near = append(near, words(line)...)
-		}
-		if starts(line, "[") {
-			scope = append(scope, words(line)...)
-			break
-		} else if indent(line) < depth && strings.TrimSpace(line) != "" && !starts(line, "#") {
-			scope, depth = append(scope, words(line)...), indent(line)
-		}
-	}
-	for _, line := range below {
-		if endsBlock(line) {
-			break
-		}
-		near = append(near, words(line)...)
-	}
-	return scope, near
-}
-
-// weights tells how much each word of a context says about the hole.
-type weights map[string]float64
-
-func (c context) weights() weights {
-	all := weights{}
-	add := func(prefix, text string, weight float64) {
-		for i, word := range strings.Fields(text) {
-			// Powers of two keep the sums exact, whatever the order of the map.
-			share := max(1, weight/float64(int(1)<<((i+1)/2)))
-			if strings.Trim(word, digits) == "" {
-				share /= 8 // A number is usually a setting.
-			}
-			all[prefix+word] = max(all[prefix+word], share)
-		}
-	}
-	add("", c.Before, 8)
-	add("", c.Scope, 8)
-	add(">", c.After, 2)
-	add("~", c.Near, 1)
-	return all
-}
-
-// similarity is between 0 for no common word and 1 for equal weights. An added word lowers it less than a replaced one.
-func (w weights) similarity(other weights) float64 {
-	var common, ours, theirs float64
-	for word, weight := range w {
-		common, ours = common+min(weight, other[word]), ours+weight
-	}
-	for _, weight := range other {
-		theirs += weight
-	}
-	if common == 0 {
-		return points(ours+theirs == 0, 1)
-	}
-	return 0.75*common/min(ours, theirs) + 0.25*common/max(ours, theirs)
-}
-
-// name returns the words that say which secret a place holds, such as "admin" and "password".
-func (p place) name() []string {
-	path := strings.TrimSuffix(p.Path, "#0/value")
-	return union(nil, words(path[strings.LastIndexByte(path, '/')+1:]+" "+p.Before+" "+p.Scope+" "+p.After))
-}
-
-func (p place) whole() bool { return p.context == context{} }

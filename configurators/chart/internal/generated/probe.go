@@ -6,9 +6,6 @@ import (
 	"strings"
 )
 
-// maxProbes bounds the renders of one search. Only its call site identifies a draw that they miss.
-const maxProbes = 32
-
 // locate finds the remaining holes of a pass, and the places of its calls.
 func (p *pass) locate() error {
 	if len(p.calls) == 0 {
@@ -20,7 +17,7 @@ func (p *pass) locate() error {
 	if len(hidden) > 0 {
 		queue = append(queue, hidden)
 	}
-	for probes := 0; len(queue) > 0 && probes < maxProbes; probes++ {
+	for len(queue) > 0 {
 		group := queue[0]
 		queue = queue[1:]
 		holes, err := p.probe(group)

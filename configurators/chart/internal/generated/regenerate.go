@@ -9,41 +9,66 @@ import (
 	"configurator.dev/chart/internal/manifest"
 )
 
-// Key names a key of a Secret.
-type Key struct {
-	Secret manifest.ID
-	Name   string
+func (d *draw) isIn(key Key, places []place) bool {
+	return d.Site.Kind.text() && slices.ContainsFunc(places, func(at place) bool { return isSecret(at.Object) && at.key() == key })
 }
 
-func (d *draw) isTextIn(key Key) bool {
-	return (d.Site.Kind == kindText || d.Site.Kind == kindBytes) &&
-		slices.ContainsFunc(d.Places, func(at place) bool { return at.fieldID == fieldID{key.Secret, "/data/" + key.Name} })
-}
-
-// Fills reports whether a random text lands in a key.
+// Fills reports whether a random text lands in a key of a Secret.
 func (s State) Fills(key Key) bool {
-	return slices.ContainsFunc(s.Draws, func(d draw) bool { return d.isTextIn(key) })
+	return slices.ContainsFunc(s.Draws, func(d draw) bool { return d.isIn(key, d.Places) })
 }
 
-// Regenerated returns a state with new random texts for these keys, and those texts. They also replace the old ones where a lookup
-// brings those back, but never a text that the user or the chart provides.
-func (s State) Regenerated(keys []Key, isProvided func(string) bool) (_ State, fresh []string) {
+// Knows reports whether a key of a Secret has or had a random text.
+func (s State) Knows(key Key) bool {
+	return s.Fills(key) || slices.ContainsFunc(s.Draws, func(d draw) bool { return d.isIn(key, d.Former) })
+}
+
+// Settles reports whether the render has given a key new values, or kept the old ones, at the request of a person.
+func (s State) Settles(key Key) bool { return slices.Contains(s.settled, key) }
+
+// Unasked returns [State.Secrets] without the values that the render has regenerated.
+func (s State) Unasked() []string {
+	s.Draws = slices.DeleteFunc(slices.Clone(s.Draws), func(d draw) bool {
+		return d.fresh || slices.ContainsFunc(d.Places, func(at place) bool { return s.Settles(at.key()) })
+	})
+	return s.Secrets()
+}
+
+// Regenerated returns a state with new random texts for these keys. They also replace the old ones where a lookup brings those back, but
+// never a text that the user or the chart provides.
+func (s State) Regenerated(keys []Key, isProvided func(string) bool) State {
 	s.Draws = slices.Clone(s.Draws)
 	for i := range s.Draws {
 		d := &s.Draws[i]
-		if old := cmp.Or(d.Pinned, d.Value); slices.ContainsFunc(keys, d.isTextIn) {
+		if old := cmp.Or(d.Pinned, d.Value); slices.ContainsFunc(keys, func(key Key) bool { return d.isIn(key, d.Places) }) {
 			if d.Pinned != "" {
 				d.Pinned = similarText(old, d.Site.Kind)
 			} else {
 				d.Value = similarText(old, d.Site.Kind)
 			}
-			d.Superseded, fresh = old, append(fresh, cmp.Or(d.Pinned, d.Value))
+			d.Superseded, d.fresh = old, true
 		}
 		if d.Site.Kind.simple() && (len(d.Superseded) < minTraceable || isProvided(d.Superseded)) {
 			d.Superseded = ""
 		}
 	}
-	return s, fresh
+	return s
+}
+
+// Edited returns a state in which a person's text is the value of a Secret's key. No earlier value can return to that key.
+func (s State) Edited(secret manifest.ID, key, text string) State {
+	id := fieldID{secret, "/data/" + key}
+	s.Draws = slices.Clone(s.Draws)
+	for i, d := range s.Draws {
+		isRevoked := func(at place) bool {
+			return at.fieldID == id && (!strings.Contains(text, cmp.Or(d.Pinned, d.Value)) || at.whole() && text != cmp.Or(d.Pinned, d.Value))
+		}
+		s.Draws[i].Places, s.Draws[i].Former = slices.DeleteFunc(slices.Clone(d.Places), isRevoked), slices.DeleteFunc(slices.Clone(d.Former), isRevoked)
+	}
+	if !s.Fills(id.key()) {
+		s.Draws = append(s.Draws, password(id, opening+expand(text)+closing))
+	}
+	return s
 }
 
 // similarText takes the format from the old text, because a chart that looks it up makes no call.

@@ -3,6 +3,7 @@ package generated_test
 import (
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -100,23 +101,45 @@ func (r *release) upgrade(c *archive.Chart, v values) fields {
 
 func (r *release) adopt(c *archive.Chart, v values, unchanged bool) fields {
 	r.Helper()
-	return r.revision(c, v, generated.Options{Unchanged: unchanged, Live: func(ids []manifest.ID) ([]manifest.Object, error) {
-		return slices.DeleteFunc(copyOf(r.live), func(object manifest.Object) bool {
-			kind := object.ID
-			kind.Name = ""
-			return !slices.Contains(ids, object.ID) && !slices.Contains(ids, kind)
-		}), nil
-	}})
+	return r.revision(c, v, generated.Options{Unchanged: unchanged, Live: r.liveObjects})
+}
+
+func (r *release) liveObjects(ids []manifest.ID) ([]manifest.Object, error) {
+	return slices.DeleteFunc(copyOf(r.live), func(object manifest.Object) bool {
+		kind := object.ID
+		kind.Name = ""
+		return !slices.Contains(ids, object.ID) && !slices.Contains(ids, kind)
+	}), nil
+}
+
+func (r *release) manifest() manifest.Manifest { return manifest.Manifest{Objects: r.live} }
+
+func (r *release) complete(c *archive.Chart, options generated.Options) generated.Options {
+	if options.Chart, options.Now, options.NewRevision = c.Digest, r.now, true; options.Live == nil {
+		options.Previous, options.SameValues = r.live, true
+	}
+	return options
+}
+
+// conflict returns the refusal of a new revision, if any.
+func (r *release) conflict(c *archive.Chart, v values, options generated.Options) *generated.Conflict {
+	_, _, err := generated.Render(r.pass(c, v), r.complete(c, options))
+	conflict, isConflict := errors.AsType[*generated.Conflict](err)
+	if !isConflict {
+		must(0, err)
+	}
+	return conflict
 }
 
 // revision renders a new revision, and checks that a later render of it changes nothing.
 func (r *release) revision(c *archive.Chart, v values, options generated.Options) fields {
 	r.Helper()
 	r.renders, r.now = 0, r.now.Add(25*time.Hour)
-	options.Chart, options.Now, options.NewRevision = c.Digest, r.now, true
 	pass := r.pass(c, v)
-	rendered, state, err := generated.Render(pass, options)
-	must(0, err)
+	rendered, state, err := generated.Render(pass, r.complete(c, options))
+	if err != nil {
+		r.Fatal(err)
+	}
 	renders := r.renders
 	again, refreshed, err := generated.Render(pass, generated.Options{State: copyOf(state), Chart: c.Digest, Now: r.now.Add(time.Hour)})
 	must(0, err)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"configurator.dev/chart/internal/manifest"
 )
 
 func lifetime(cert *x509.Certificate) time.Duration { return cert.NotAfter.Sub(cert.NotBefore) }
@@ -60,4 +62,16 @@ func (p *pass) dateCertificates(state *State) {
 			}
 		}
 	}
+}
+
+// Certified returns the objects that have a generated certificate.
+func (s State) Certified() (ids []manifest.ID) {
+	for _, d := range s.Draws {
+		for _, at := range d.Places {
+			if d.Site.Kind.certificate() {
+				ids = union(ids, []manifest.ID{at.Object})
+			}
+		}
+	}
+	return ids
 }

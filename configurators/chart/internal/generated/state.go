@@ -1,11 +1,9 @@
 package generated
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 	"time"
@@ -33,8 +31,14 @@ type State struct {
 	Renewal time.Time `json:"renewal,omitzero"`
 	// ProvidedRenewal is that time for the other certificates of TLS Secrets, which no revision renews.
 	ProvidedRenewal time.Time `json:"providedRenewal,omitzero"`
-	// Replaced names the keys of Secrets in which this revision has exchanged a generated secret for a new one.
+	// Replaced names the keys in which this revision has exchanged a generated secret for a new one.
 	Replaced []string `json:"replaced,omitempty"`
+	// Outdated names the keys whose value stays although the chart asks for another one.
+	Outdated []string `json:"outdated,omitempty"`
+	// Labeled is false for a state of release 0.3.0.
+	Labeled bool `json:"labeled,omitempty"`
+
+	settled []Key
 }
 
 // Secrets returns the generated values that no message may show.
@@ -72,6 +76,8 @@ func (k kind) simple() bool {
 	return k == kindText || k == kindBytes || k == kindNumber || k == kindTime
 }
 
+func (k kind) text() bool { return k == kindText || k == kindBytes }
+
 func (k kind) certificate() bool { return k == kindAuthority || k == kindLeaf }
 
 // site identifies a call within one execution of a file.
@@ -87,8 +93,6 @@ type site struct {
 type draw struct {
 	Site  site  `json:"site"`
 	Reach reach `json:"reach,omitempty"`
-	// Position is the number of earlier calls in the file.
-	Position int `json:"position,omitempty"`
 	// Args is a digest of the function and its arguments. It is empty for a password that no call drew.
 	Args string `json:"args,omitempty"`
 	value
@@ -109,11 +113,14 @@ type value struct {
 	Pinned string `json:"pinned,omitempty"`
 	// Superseded is the value before a renewal or a regeneration. Value replaces it where a lookup brings it back.
 	Superseded string `json:"superseded,omitempty"`
+	// fresh is true during the render for which a person has regenerated the value.
+	fresh bool
 }
 
 // usage describes how the last render used a draw.
 type usage struct {
 	Places []place `json:"places,omitempty"`
+	// Former has the places to which the draw can return.
 	Former []place `json:"former,omitempty"`
 	// Probed has the fields in which only a probe finds the draw.
 	Probed []fieldID `json:"probed,omitempty"`
@@ -124,11 +131,17 @@ type usage struct {
 	Volatile bool   `json:"volatile,omitempty"`
 	// Public is true for a draw in the name of an object.
 	Public bool `json:"public,omitempty"`
+	// Stale is true if the call asks for another length. Redrawn is true if it lands in a Secret that the chart has found.
+	Stale   bool `json:"stale,omitempty"`
+	Redrawn bool `json:"redrawn,omitempty"`
 }
 
-// movedTo returns a usage with these places, which remembers the previous ones.
-func (u usage) movedTo(places []place) usage {
-	former := slices.DeleteFunc(slices.Concat(u.Places, u.Former), func(p place) bool { return slices.Contains(places, p) })
+// moved returns a usage with these places. It remembers a key that has left or has another content, but no line that has left a text.
+func (p *pass) moved(u usage, places []place) usage {
+	former := slices.DeleteFunc(slices.Concat(u.Places, u.Former), func(at place) bool {
+		isInItem := strings.Contains(at.Path, "/#") && p.field(fieldID{at.Object, namePath}) != nil
+		return slices.ContainsFunc(places, at.same) || !at.whole() && (isInItem || p.field(at.fieldID) != nil)
+	})
 	return usage{Places: first(places, maxPlaces), Former: first(former, maxPlaces)}
 }
 
@@ -144,10 +157,10 @@ func (p *pass) describe(survey *pass) {
 					places = before.Places
 				}
 			}
-			c.usage = before.movedTo(places)
-			c.Volatile = seen.volatile()
+			c.usage = p.moved(before, places)
+			c.origin, c.Volatile, c.Public = seen.origin, seen.volatile(), seen.public()
+			c.Stale = seen.stale() && len(c.Value) != len(seen.Value) && len(places) > 0 && !c.Volatile
 			for _, h := range seen.holes {
-				c.Public = c.Public || h.field.Path == namePath && h.sum == ""
 				if f := p.counterpart(h.field); f != nil && h.probed && !h.checksum() {
 					c.Probed = union(c.Probed, []fieldID{f.fieldID})
 				}
@@ -175,11 +188,13 @@ func (r *run) remaining(final, matched *pass) (rest []draw) {
 			continue
 		}
 		if final.shows(&d) {
-			d.usage = d.movedTo(d.Places)
+			d.usage = final.moved(d.usage, d.Places)
 			rest = append(rest, d)
 			continue
 		}
-		d.usage = d.movedTo(nil)
+		if d.usage = final.moved(d.usage, nil); len(d.Former) == 0 {
+			continue
+		}
 		encoded, _ := json.Marshal(d) // A draw has only strings and numbers.
 		if size += len(encoded); size <= maxUnusedBytes {
 			unused = append(unused, d)
@@ -189,52 +204,33 @@ func (r *run) remaining(final, matched *pass) (rest []draw) {
 }
 
 // result applies the pins to the objects, and returns them with the new state.
-func (p *pass) result(pins []pin, others []draw) (manifest.Manifest, State, error) {
-	state := State{Chart: p.run.Chart, Pins: first(pins, maxPins)}
+func (p *pass) result(pins []pin, others []draw, replaced []Key) (manifest.Manifest, State, error) {
+	r := p.run
+	state := State{Chart: r.Chart, Pins: first(pins, maxPins), Labeled: true}
+	if !r.NewRevision {
+		state.Replaced, state.Outdated = r.State.Replaced, r.State.Outdated
+	}
+	for _, key := range replaced {
+		state.Replaced = union(state.Replaced, []string{key.String()})
+	}
 	for _, c := range p.calls {
+		isOutdated := c.Stale
+		if r.NewRevision && r.Found != nil && len(c.Places) > 0 {
+			// A chart that draws although it has found the Secret wants a new value, usually because of a switch.
+			c.Redrawn = c.Site.Kind.text() && !c.Volatile && c.traced() && isSecret(c.Places[0].Object) && r.Found(c.Places[0].Object)
+			isOutdated = isOutdated || c.Redrawn && c.origin != nil && !c.origin.Redrawn && !c.fresh && r.Chart == r.State.Chart
+		} else if c.origin != nil {
+			c.Redrawn = c.origin.Redrawn
+		}
+		if isOutdated && len(c.Places) > 0 && isSecret(c.Places[0].Object) {
+			state.Outdated = union(state.Outdated, []string{c.Places[0].key().String()})
+		}
 		state.Draws = append(state.Draws, c.draw)
 	}
 	state.Draws = append(state.Draws, others...)
 	p.applyPins(state)
 	p.dateCertificates(&state)
-	if state.Replaced = replaced(p.run.State, state); !p.run.NewRevision {
-		state.Replaced = union(p.run.State.Replaced, state.Replaced)
-	}
 	return p.manifest, state, nil
-}
-
-// replaced names the keys of Secrets that have gained a new draw, and have lost one that now lands nowhere.
-// The matching relies on heuristics, so that may be a lost password.
-func replaced(before, after State) (keys []string) {
-	// A new chart may also have renamed the key.
-	scope := func(at place) fieldID {
-		if before.Chart != after.Chart {
-			at.Path = path.Dir(at.Path)
-		}
-		return at.fieldID
-	}
-	// The secret of a certificate is its key.
-	secret := func(d draw) string { return cmp.Or(d.Key, d.Pinned, d.Value) }
-	known, landed, lost := map[string]bool{}, map[string]bool{}, map[fieldID]bool{}
-	for _, d := range after.Draws {
-		landed[secret(d)] = landed[secret(d)] || len(d.Places) > 0
-	}
-	for _, d := range before.Draws {
-		known[secret(d)] = true
-		for _, at := range d.Places {
-			if !landed[secret(d)] && !slices.Contains([]kind{kindTime, kindHash, kindCipher}, d.Site.Kind) {
-				lost[scope(at)] = isSecret(at.Object) && at.inData()
-			}
-		}
-	}
-	for _, d := range after.Draws {
-		for _, at := range d.Places {
-			if lost[scope(at)] && !known[secret(d)] && d.Site.Kind != kindHash && d.Site.Kind != kindCipher {
-				keys = union(keys, []string{fmt.Sprintf("the key %.253s of %.400s", path.Base(at.Path), strings.ReplaceAll(at.Object.String(), masked, "*"))})
-			}
-		}
-	}
-	return keys
 }
 
 func first[T any](items []T, count int) []T {

@@ -114,18 +114,6 @@ func widen(text string, s span) span {
 	return s
 }
 
-// words returns the words of a text in lower case. It splits camel case.
-func words(text string) (all []string) {
-	for _, s := range wordSpans(text) {
-		for i := s.start + 1; i <= s.end; i++ {
-			if i == s.end || unicode.IsUpper(rune(text[i])) && unicode.IsLower(rune(text[i-1])) {
-				all, s.start = append(all, strings.ToLower(text[s.start:min(i, s.start+32)])), i
-			}
-		}
-	}
-	return all
-}
-
 func lineAt(text string, offset int) span {
 	rest, _, _ := strings.Cut(text[offset:], "\n")
 	return span{strings.LastIndexByte(text[:offset], '\n') + 1, offset + len(rest)}

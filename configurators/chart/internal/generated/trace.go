@@ -30,11 +30,13 @@ type hole struct {
 	span
 	field  *field
 	probed bool
-	// tracedContext is the context that is known without probes.
-	tracedContext context
+	// places has the place for each of the calls. traced has those that are known without probes.
+	places, traced []place
 }
 
 func (h *hole) text() string { return h.of(h.field.text) }
+
+func (h *hole) isPEM() bool { return h.plain != nil && (h.key || h.plain.Site.Kind.certificate()) }
 
 // checksum reports whether the hole is a digest of a document, as opposed to a hashed secret.
 func (h *hole) checksum() bool {
@@ -122,9 +124,12 @@ func (p *pass) trace() {
 	}
 	for _, f := range p.fields() {
 		f.holes = p.forms.find(f.text)
-		contexts := contextsOf(f.text, spansOf(f.holes))
-		for i, h := range f.holes {
-			h.field, h.tracedContext = f, contexts[i]
+		if len(f.holes) == 0 {
+			continue
+		}
+		for i, places := range placesIn(f) {
+			h := f.holes[i]
+			h.field, h.traced = f, places
 			for _, c := range h.calls {
 				c.holes = append(c.holes, h)
 			}

@@ -2,6 +2,8 @@
 package record
 
 import (
+	"time"
+
 	"configurator.dev/chart/internal/environment"
 	"configurator.dev/chart/internal/generated"
 	"configurator.dev/chart/internal/manifest"
@@ -19,16 +21,22 @@ type Record struct {
 	// Digest covers the chart, the values and the annotation that asks for an upgrade.
 	Digest string `json:"digest"`
 	Chart  Chart  `json:"chart"`
-	// Upgrade and Regenerate are the annotations of these names that the record accounts for.
+	// Upgrade, Regenerate and Keep are the annotations of these names that the record accounts for.
 	Upgrade    string `json:"upgrade,omitempty"`
 	Regenerate string `json:"regenerate,omitempty"`
+	Keep       string `json:"keep,omitempty"`
 
 	Objects []manifest.Object `json:"objects,omitempty"`
 	// Notes is the text of NOTES.txt, without secrets.
 	Notes string `json:"notes,omitempty"`
 	// Shared has the objects of crds/, and Defined their kinds, as in example.org/v1/Widget.
-	Shared  []manifest.ID `json:"shared,omitempty"`
-	Defined []string      `json:"defined,omitempty"`
+	Shared      []manifest.ID `json:"shared,omitempty"`
+	Defined     []string      `json:"defined,omitempty"`
+	Definitions Definitions   `json:"definitions,omitzero"`
+	// Renewed is the time of the last render that found a certificate due.
+	Renewed time.Time `json:"renewed,omitzero"`
+	// Adoption is the message of the Event that follows when the set has all its objects.
+	Adoption string `json:"adoption,omitempty"`
 
 	Generated   generated.State   `json:"generated"`
 	Environment environment.State `json:"environment"`
@@ -45,6 +53,14 @@ type Chart struct {
 	Name       string `json:"chart,omitempty"`
 	Version    string `json:"version,omitempty"`
 	AppVersion string `json:"appVersion,omitempty"`
+}
+
+// Definitions is the result of comparing crds/ with the cluster.
+type Definitions struct {
+	// Chart is the digest of the compared chart.
+	Chart string `json:"chart"`
+	// Different has the generation of each CustomResourceDefinition that differs, by its name.
+	Different map[string]int64 `json:"different,omitempty"`
 }
 
 // Undo tells whether the annotation of `configurator undo` still holds the set. The annotation outlasts its hold.

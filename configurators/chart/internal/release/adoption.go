@@ -2,7 +2,9 @@ package release
 
 import (
 	"fmt"
+	"path"
 	"slices"
+	"time"
 
 	"configurator.dev/chart/internal/archive"
 	"configurator.dev/chart/internal/manifest"
@@ -13,13 +15,35 @@ import (
 	"helm.sh/helm/v4/pkg/chart/common/util"
 )
 
+// identifyHelm forgets a release of Helm that only has the same name. Such a one contains the owner, or has another chart and no consent.
+func (r *run) identifyHelm() error {
+	isKnown := r.stored.Record.Helm.Revision > 0 || r.acceptsHelm()
+	if r.helm.revision == 0 || isKnown && !r.owner.isInHelmRelease() {
+		return nil
+	}
+	theirs, isReadable, err := r.readHelm()
+	hasOwner := slices.ContainsFunc(theirs.objects, func(object manifest.Object) bool {
+		return object.ID.Kind == r.owner.Kind && object.ID.Group == path.Dir(r.owner.APIVersion) && object.ID.Name == r.owner.Name
+	})
+	if hasOwner || r.owner.isInHelmRelease() && !isReadable || isReadable && !isKnown && theirs.Chart.Metadata.Name != r.chart.Name {
+		r.namesake, r.helm, r.live.unrelated = r.helm, helmHead{}, indexOf(theirs.objects)
+	}
+	return err
+}
+
+func (r *run) readHelm() (theirs helmRelease, isReadable bool, err error) {
+	var secret configurator.JSON
+	_, err = r.cluster.Get(kubernetes.Secret.Get(r.owner.Namespace, r.helm.secret, kubernetes.Live(), kubernetes.Follow()), &secret)
+	theirs, isReadable = decodeHelm(secret, r.live.kinds)
+	return theirs, isReadable, err
+}
+
 // adopt takes over Helm's release. It reports false if only Helm's Secrets remain.
 func (r *run) adopt() (next record.Record, isAdopted bool, err error) {
-	var secret configurator.JSON
-	if _, err := r.cluster.Get(kubernetes.Secret.Get(r.owner.Namespace, r.helm.secret, kubernetes.Live(), kubernetes.Follow()), &secret); err != nil {
+	theirs, isReadable, err := r.readHelm()
+	if err != nil {
 		return next, false, err
 	}
-	theirs, isReadable := decodeHelm(secret, r.live.kinds)
 	if err := r.live.read(theirs.objects, nil); err != nil {
 		return next, false, err
 	}
@@ -34,7 +58,7 @@ func (r *run) adopt() (next record.Record, isAdopted bool, err error) {
 		next, err = r.takeOver(theirs)
 	}
 	next.Helm.Leftovers = idsOf(theirs.objects)
-	r.output.Event(configurator.EventNormal, "Adopted", fmt.Sprintf("the host has taken over revision %d of Helm's release", r.helm.revision))
+	next.Adoption = fmt.Sprintf("the host has taken over revision %d of Helm's release", r.helm.revision)
 	return next, true, err
 }
 
@@ -96,6 +120,9 @@ func (r *run) refuseAdoption(difference, remedy string) error {
 
 // followHelm notices the end of Helm's release, and drops the leftovers that are gone or rendered.
 func (r *run) followHelm(next record.Record) (record.Helm, error) {
+	if r.namesake.revision > 0 {
+		return record.Helm{}, nil
+	}
 	helm, rendered := next.Helm, indexOf(next.Objects)
 	var survey []manifest.Object
 	hasEnded := helm.Revision > 0 && r.helm.revision == 0
@@ -119,4 +146,26 @@ func (r *run) followHelm(next record.Record) (record.Helm, error) {
 		return !r.owner.owns(r.live.followed[id])
 	})
 	return helm, nil
+}
+
+// announceAdoption publishes the Event once each object is a member, because the host may still refuse the set.
+func (r *run) announceAdoption(next *record.Record) (wait time.Duration, err error) {
+	if next.Adoption == "" {
+		return 0, nil
+	}
+	objects := withoutHooks(next.Objects)
+	if r.stored.Record.Adoption == "" || r.hasRendered {
+		return time.Second, nil
+	} else if err := r.live.read(objects, nil); err != nil {
+		return 0, err
+	}
+	if slices.ContainsFunc(objects, func(object manifest.Object) bool {
+		live, exists := r.live.surveyed[object.ID]
+		return exists && !isMember(live) && !r.live.reuses(object.ID) && object.ID.Kind != "Namespace"
+	}) {
+		return time.Minute, nil
+	}
+	r.output.Event(configurator.EventNormal, "Adopted", next.Adoption)
+	next.Adoption = ""
+	return 0, nil
 }

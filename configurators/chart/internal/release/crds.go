@@ -26,7 +26,6 @@ func sharedOf(renderer *render.Renderer) (ids []manifest.ID, defined []string) {
 
 // absentShared returns the objects of crds/ that the cluster lacks. A served kind needs no request, and so no permission.
 func (r *run) absentShared(ids []manifest.ID) ([]manifest.ID, error) {
-	isDefinition := func(id manifest.ID) bool { return id.Kind == "CustomResourceDefinition" }
 	if err := r.live.read(nil, slices.DeleteFunc(slices.Clone(ids), isDefinition)); err != nil {
 		return nil, err
 	}

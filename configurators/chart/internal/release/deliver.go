@@ -1,7 +1,6 @@
 package release
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -22,6 +21,10 @@ func (r *run) deliver(next record.Record) error {
 		return err
 	}
 	next.Progress = built.Progress
+	wait, err := r.announceAdoption(&next)
+	if err != nil {
+		return err
+	}
 	write, err := r.stored.Update(r.owner.recordName(), next)
 	if err != nil {
 		return err
@@ -47,11 +50,18 @@ func (r *run) deliver(next record.Record) error {
 	if err := r.createShared(next.Shared); err != nil {
 		return err
 	}
-	if ahead := slices.DeleteFunc([]time.Time{next.Generated.Expiry, next.Generated.Renewal, next.Generated.ProvidedRenewal}, r.now.After); len(ahead) > 0 {
+	times := []time.Time{next.Generated.Expiry, next.Generated.Renewal, renewalOf(next), next.Generated.ProvidedRenewal}
+	if wait > 0 {
+		times = append(times, r.now.Add(wait-time.Second))
+	}
+	if ahead := slices.DeleteFunc(times, r.now.After); len(ahead) > 0 {
 		r.output.End(configurator.Again{After: min(slices.MinFunc(ahead, time.Time.Compare).Sub(r.now), maxRequeue) + time.Second})
 	}
 	shown := statusOf(r.owner, next, r.live.kinds, r.now)
-	reasons := map[string]string{dueWarning: "CertificateDue", providedWarning: "CertificateDue", replacedWarning(next): "GeneratedValueReplaced"}
+	reasons := map[string]string{
+		dueWarning: "CertificateDue", providedWarning: "CertificateDue",
+		replacedWarning(next): "GeneratedValueReplaced", outdatedWarning(next): "GeneratedValueKept", definitionsWarning(next): "DefinitionsDiffer",
+	}
 	for _, warning := range shown.Warnings {
 		if reasons[warning] != "" && !slices.Contains(r.owner.Status.Warnings, warning) {
 			r.output.Event(configurator.EventWarning, reasons[warning], warning)
@@ -73,8 +83,12 @@ func (r *run) hold(shown status, obstacle obstacle) error {
 }
 
 func (r *run) setInput(next record.Record) set.Input {
+	var renewed []manifest.ID
+	if !next.Renewed.IsZero() {
+		renewed = next.Generated.Certified()
+	}
 	return set.Input{
-		Name: r.owner.Name, Namespace: r.owner.Namespace, Objects: next.Objects, Event: next.Event, Revision: next.Revision,
+		Renewed: renewed, Name: r.owner.Name, Namespace: r.owner.Namespace, Objects: next.Objects, Event: next.Event, Revision: next.Revision,
 		Progress: next.Progress, Rules: r.parameters.rules, SkipHooks: r.parameters.skipHooks, Resource: r.live.kinds.resource,
 	}
 }
@@ -88,7 +102,7 @@ func (r *run) build(next record.Record) (set.Result, error) {
 	var survey []manifest.Object
 	input.Adopt = r.hasHelmIntervened() || slices.ContainsFunc(ordinary, func(object manifest.Object) bool {
 		live, exists := owned[object.ID]
-		return exists && !isMember(live)
+		return exists && !isMember(live) && r.owner.owns(live)
 	})
 	if input.Adopt {
 		survey = ordinary
@@ -103,33 +117,4 @@ func (r *run) build(next record.Record) (set.Result, error) {
 	maps.Copy(input.Live, r.live.surveyed)
 	input.Overwritten = r.hasHelmIntervened() && slices.ContainsFunc(slices.Collect(maps.Values(input.Live)), isMember)
 	return set.Build(input)
-}
-
-// checkOwnership refuses the whole revision if it needs the name of a foreign object, as Helm does.
-func (r *run) checkOwnership(objects []manifest.Object, built set.Result) error {
-	known := indexOf(r.stored.Record.Objects)
-	for _, object := range withoutHooks(objects) {
-		id := object.ID
-		live, exists := r.live.surveyed[id]
-		if !exists || r.owner.owns(live) || isMember(live) && known[id].Content != nil || !insistsOnOwnership(built, id) {
-			continue
-		}
-		// This read starts a run when the object changes.
-		if err := r.live.read(nil, []manifest.ID{id}); err != nil {
-			return err
-		}
-		live, exists = r.live.followed[id]
-		return &configurator.HandlerError{Fatal: exists && !r.owner.owns(live), Message: fmt.Sprintf(
-			"%s: the %s exists and does not belong to the release; rename or delete it, or give it the label app.kubernetes.io/managed-by=Helm "+
-				"and the annotations meta.helm.sh/release-name=%s and meta.helm.sh/release-namespace=%s", object.Source, id, r.owner.Name, r.owner.Namespace)}
-	}
-	return nil
-}
-
-// insistsOnOwnership is false for an object that the set omits, or that has a rule with onExisting.
-func insistsOnOwnership(built set.Result, id manifest.ID) bool {
-	return slices.ContainsFunc(built.Set.Entries, func(entry configurator.DesiredEntry) bool {
-		isClaim := entry.OnExisting == configurator.OnExistingAdopt && built.Progress.Claimed[entry.Name]
-		return entry.Name == id.String() && (entry.OnExisting <= configurator.OnExistingRefuse || isClaim)
-	})
 }

@@ -24,6 +24,10 @@ type live struct {
 	// refused has the host's message for each object that the Configurator may not read.
 	refused map[manifest.ID]string
 	asked   map[question]bool
+	// adopts reports whether a rule takes over an object, and reuses whether one leaves it as it is.
+	adopts, reuses func(manifest.ID) bool
+	// unrelated has the objects of another release of Helm that has the same name.
+	unrelated index
 }
 
 type question struct {
@@ -31,8 +35,15 @@ type question struct {
 	isFollowed bool
 }
 
-func newLive(cluster *configurator.Cluster, served kinds, allows func(manifest.ID) bool) *live {
-	return &live{cluster, served, allows, index{}, index{}, map[manifest.ID]string{}, map[question]bool{}}
+func newLive(cluster *configurator.Cluster, served kinds, namespace string, p parameters) *live {
+	has := func(option configurator.OnExisting) func(manifest.ID) bool {
+		return func(id manifest.ID) bool { return set.OnExisting(p.rules, id) == option }
+	}
+	return &live{
+		cluster: cluster, kinds: served, allows: func(id manifest.ID) bool { return p.allows(namespace, id) },
+		surveyed: index{}, followed: index{}, refused: map[manifest.ID]string{}, asked: map[question]bool{},
+		adopts: has(configurator.OnExistingAdopt), reuses: has(configurator.OnExistingCreateOnly),
+	}
 }
 
 // read takes at most one round. It skips what cannot exist, and what lies outside the release's namespaces.
@@ -135,6 +146,14 @@ func (l *live) require(ids []manifest.ID) error {
 // ownedBy returns the surveyed objects that belong to the release.
 func (l *live) ownedBy(owner *Owner) index {
 	owned := maps.Clone(l.surveyed)
-	maps.DeleteFunc(owned, func(_ manifest.ID, object manifest.Object) bool { return !owner.owns(object) })
+	maps.DeleteFunc(owned, func(_ manifest.ID, object manifest.Object) bool { return !l.isOwned(owner, object) })
 	return owned
+}
+
+// isOwned reports whether Helm's metadata or a rule gives an object to the release.
+func (l *live) isOwned(owner *Owner, object manifest.Object) bool {
+	if isMember(object) {
+		return owner.owns(object)
+	}
+	return l.unrelated[object.ID].Content == nil && (owner.owns(object) || l.adopts(object.ID))
 }

@@ -17,6 +17,7 @@ const (
 	adoptAnnotation      = "chart.configurator.dev/adopt"
 	rebuildAnnotation    = "chart.configurator.dev/rebuild"
 	regenerateAnnotation = "chart.configurator.dev/regenerate"
+	keepAnnotation       = "chart.configurator.dev/keep"
 	undoAnnotation       = "configurator.dev/undo"
 	suspendAnnotation    = "configurator.dev/suspend-set"
 	abandonAnnotation    = "configurator.dev/abandon-set"
@@ -62,6 +63,11 @@ func (o *Owner) owns(live manifest.Object) bool {
 		return isNamed || name == "" && live.ID.Namespace == o.Namespace
 	}
 	return isNamed && live.Text("metadata", "labels", "app.kubernetes.io/managed-by") == "Helm"
+}
+
+// isInHelmRelease reports whether the object itself is part of Helm's release of its name.
+func (o *Owner) isInHelmRelease() bool {
+	return o.Annotations["meta.helm.sh/release-name"] == o.Name && o.Annotations["meta.helm.sh/release-namespace"] == o.Namespace
 }
 
 func isHook(object manifest.Object) bool { return object.Annotation("helm.sh/hook") != "" }

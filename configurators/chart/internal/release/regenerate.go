@@ -2,6 +2,7 @@ package release
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,17 +13,61 @@ import (
 	v2 "helm.sh/helm/v4/pkg/chart/v2"
 )
 
-// keysToRegenerate returns the items that the annotation has gained since a record. Without one, all count as done.
-func (o *Owner) keysToRegenerate(previous record.Record) (keys []generated.Key) {
-	items := func(text string) []string { return strings.Fields(strings.ReplaceAll(text, ",", " ")) }
-	for _, item := range items(o.Annotations[regenerateAnnotation]) {
-		if previous.Revision > 0 && !slices.Contains(items(previous.Regenerate), item) {
-			item, _, _ = strings.Cut(item, "@")
-			secret, key, _ := strings.Cut(item, "/")
-			keys = append(keys, generated.Key{Secret: manifest.ID{Kind: "Secret", Namespace: o.Namespace, Name: secret}, Name: key})
+// wishes has the items that the annotations regenerate and keep have gained since a record.
+type wishes struct {
+	regenerated, kept []generated.Key
+	moves             []generated.Move
+}
+
+func (w wishes) exist() bool { return len(w.regenerated)+len(w.kept)+len(w.moves) > 0 }
+
+func (o *Owner) wishesSince(previous record.Record) (w wishes) {
+	gained := func(annotation, before string) []string {
+		items := func(text string) []string { return strings.Fields(strings.ReplaceAll(text, ",", " ")) }
+		return slices.DeleteFunc(items(o.Annotations[annotation]), func(item string) bool { return slices.Contains(items(before), item) })
+	}
+	keyOf := func(item string) (key generated.Key) {
+		item, _, _ = strings.Cut(item, "@")
+		key.Object, key.Name, _ = strings.Cut(item, "/")
+		return key
+	}
+	for _, item := range gained(regenerateAnnotation, previous.Regenerate) {
+		w.regenerated = append(w.regenerated, keyOf(item))
+	}
+	for _, item := range gained(keepAnnotation, previous.Keep) {
+		if to, from, isMove := strings.Cut(item, "="); isMove {
+			w.moves = append(w.moves, generated.Move{To: keyOf(to), From: keyOf(from)})
+		} else {
+			w.kept = append(w.kept, keyOf(item))
 		}
 	}
-	return keys
+	return w
+}
+
+// explained adds the ways out to a conflict.
+func explained(err error) error {
+	conflict, isConflict := errors.AsType[*generated.Conflict](err)
+	if !isConflict {
+		return err
+	}
+	names := func(keys []generated.Key) (all []string) {
+		for _, key := range keys {
+			all = append(all, fmt.Sprintf("%.300s", key))
+		}
+		return all
+	}
+	if changed := listed(names(conflict.Changed)); changed != "" {
+		return fmt.Errorf("the generated value of %s would change, so the host writes nothing; to keep it, add that to the annotation %s, "+
+			"or put the value into the spec; for a new value, add it to %s", changed, keepAnnotation, regenerateAnnotation)
+	}
+	added, dropped := names(conflict.Added), names(conflict.Dropped)
+	annotation := regenerateAnnotation
+	if len(conflict.Mixed) > 0 {
+		// Regeneration would also replace the other values of such a key.
+		annotation = keepAnnotation
+	}
+	return fmt.Errorf("the chart drops the value of %s and generates one for %s, so the host writes nothing; to move a value, add NEW=OLD to the annotation %s, "+
+		"as in %s=%s; to generate the new ones, add them to %s", listed(dropped), listed(added), keepAnnotation, added[0], dropped[0], annotation)
 }
 
 // provides reports whether the values or the chart spell out a text. The render reports a chart that does not load.
@@ -41,12 +86,14 @@ func spellsOut(chart *v2.Chart, text string) bool {
 }
 
 // checkRegenerated refuses a revision in which one of the keys has no new value.
-func checkRegenerated(keys []generated.Key, previous, next record.Record) error {
+func (r *run) checkRegenerated(keys []generated.Key, previous, next record.Record) error {
 	for _, key := range keys {
-		value := func(of record.Record) string { return secretData(indexOf(of.Objects)[key.Secret])[key.Name] }
-		if !next.Generated.Fills(key) || value(previous) == value(next) {
+		id := manifest.ID{Kind: "Secret", Namespace: r.owner.Namespace, Name: key.Object}
+		value := func(of record.Record) string { return secretData(indexOf(of.Objects)[id])[key.Name] }
+		isNew := next.Generated.Fills(key) && value(previous) != value(next)
+		if !isNew && !next.Generated.Settles(key) {
 			return fmt.Errorf("cannot regenerate the key %q of the %s, because it has no random text that the host can replace; "+
-				"correct or remove this SECRET/KEY in the annotation %s", key.Name, key.Secret, regenerateAnnotation)
+				"correct or remove this SECRET/KEY in the annotation %s", key.Name, id, regenerateAnnotation)
 		}
 	}
 	return nil

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"configurator.dev/chart/internal/archive"
-	"configurator.dev/chart/internal/manifest"
 	"configurator.dev/chart/internal/notes"
 	"configurator.dev/chart/internal/record"
 	"configurator.dev/chart/internal/render"
@@ -39,8 +38,13 @@ type run struct {
 	hasRendered bool
 	// hasSorted is true if Helm may render the same chart in another order.
 	hasSorted bool
-	// regenerated has the new values that the owner has asked for.
-	regenerated []string
+	// wishes counts only for a new revision.
+	wishes wishes
+	edits  []edit
+	// mustRender is true if a revision needs another render, although its inputs and lookups are the same.
+	mustRender bool
+	// namesake is Helm's release of the same name, if it is none of the host's business.
+	namesake helmHead
 	// skipped describes the documents that the render has dropped.
 	skipped []string
 	// applied has the manifest of Helm during its takeover.
@@ -95,6 +99,7 @@ func (r *run) release() error {
 	}
 	next.Owner, next.Configurator = r.owner.UID, r.configurator
 	next.Upgrade, next.Regenerate = r.owner.Annotations[upgradeAnnotation], r.owner.Annotations[regenerateAnnotation]
+	next.Keep = r.owner.Annotations[keepAnnotation]
 	if next.Undo.Inputs != r.inputs {
 		next.Undo = record.Undo{Inputs: r.inputs, Spent: r.owner.Annotations[undoAnnotation]}
 	}
@@ -127,8 +132,11 @@ func (r *run) gather() (err error) {
 	served, errKinds := results[2].Kinds()
 	r.configurator, r.stored, r.helm = context.Configurator, record.Decode(secret), helmHeadOf(helm)
 	r.inputs = digestOf(r.chart.Packed, sorted(r.owner.Spec), sorted(context.Parameters))
-	r.live = newLive(r.cluster, served, func(id manifest.ID) bool { return r.parameters.allows(r.owner.Namespace, id) })
-	return errors.Join(errRecord, errHelm, errKinds)
+	r.live = newLive(r.cluster, served, r.owner.Namespace, r.parameters)
+	if err := errors.Join(errRecord, errHelm, errKinds); err != nil {
+		return err
+	}
+	return r.identifyHelm()
 }
 
 // end removes the secrets from an error. An error is permanent unless it says otherwise, because a change of any input starts a run.

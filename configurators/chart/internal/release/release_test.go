@@ -5,7 +5,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"configurator.dev/chart/internal/archive"
 	"configurator.dev/chart/internal/manifest"
@@ -92,6 +91,7 @@ func TestChanges(t *testing.T) {
 			password := w.password()
 			c.change(w)
 			w.run(c.notes)
+			w.run(c.notes)
 			w.equal(w.password(), password)
 			w.chart = &archive.Chart{Digest: w.chart.Digest, Packed: w.chart.Packed}
 			w.equal(len(w.run(c.notes).Requests), 0)
@@ -105,7 +105,7 @@ func TestRefusals(t *testing.T) {
 		"scope Namespaced":           func(w *world) { w.owner.Namespace = "" },
 		`unknown parameter "value"`:  func(w *world) { w.fake.Input.Context.Parameters = `{"value": {}}` },
 		"skipHooks is not a valid":   func(w *world) { w.fake.Input.Context.Parameters = `{"skipHooks": true}` },
-		"a newer host":               func(w *world) { w.fake.Secrets[recordName] = tree{"record": "2:"} },
+		"a newer host":               func(w *world) { w.fake.Secrets[recordName] = tree{"record": "3:"} },
 		"is pending-upgrade":         func(w *world) { w.handToHelm(2, "pending-upgrade", nil); w.owner.Annotations[adoptAnnotation] = "2" },
 		"is failed":                  func(w *world) { w.handToHelm(2, "failed", nil) },
 		"other values at size, word": func(w *world) { w.handToHelm(1, "deployed", tree{"size": 2, "word": "hunter22"}) },
@@ -254,25 +254,6 @@ func TestAChartMayRenderNothing(t *testing.T) {
 	w.run(installed)
 }
 
-func TestAnExpiredCertificateIsNotReadyUntilAnUpgrade(t *testing.T) {
-	w := newWorld(t, files{"templates/tls.yaml": `{apiVersion: v1, kind: Secret, metadata: {name: tls},
-  data: {crt: "{{ (genCAWithKey "ca" 2 (genPrivateKey "ecdsa")).Cert | b64enc }}"}}`})
-	// Outside the sandbox, certificates follow the real clock.
-	setClock := func(now time.Time) { w.fake.Input.Context.Now = configurator.Timestamp(now.UTC().Format(time.RFC3339)) }
-	setClock(time.Now())
-	w.equal(w.run(installed).Outcome.(configurator.Again).After.Round(time.Hour), 32*time.Hour)
-	setClock(time.Now().Add(33 * time.Hour))
-	w.equal(w.run(installed).Events[0].Reason, "CertificateDue")
-	w.equal(len(w.run(installed).Events), 0)
-	before := w.objects["Secret tls"].Text("data", "crt")
-	setClock(w.owner.Status.CertificatesExpire)
-	w.run(installed)
-	w.equal(w.owner.Status.condition(gate).Reason, reasonExpired)
-	w.owner.Annotations[upgradeAnnotation] = "1"
-	w.run(second)
-	w.equal(w.objects["Secret tls"].Text("data", "crt") == before, false)
-}
-
 func TestAReplacedGeneratedValueGivesAWarning(t *testing.T) {
 	w := newWorld(t, files{"templates/id.yaml": `{apiVersion: v1, kind: Secret, metadata: {name: id},
   stringData: {id: "{{ if .Values.bytes }}{{ randBytes 16 }}{{ else }}{{ uuidv4 }}{{ end }}"}}`})
@@ -282,7 +263,7 @@ func TestAReplacedGeneratedValueGivesAWarning(t *testing.T) {
 	w.equal(events[len(events)-1].Reason, "GeneratedValueReplaced")
 	w.equal(len(w.run(second).Events), 0)
 	w.equal(len(w.owner.Status.Warnings), 1)
-	w.equal(w.warns("but no certificate"), true)
+	w.equal(w.warns("a generated value in id/id"), true)
 	w.owner.Spec = `{}`
 	w.run(third)
 	w.equal(len(w.owner.Status.Warnings), 0)

@@ -1,6 +1,7 @@
 package release
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -12,17 +13,24 @@ import (
 	"configurator.dev/chart/internal/record"
 	"configurator.dev/chart/internal/render"
 	"configurator.dev/chart/internal/set"
+	configurator "configurator.dev/sdk"
+	"configurator.dev/sdk/kubernetes"
 )
 
 // render returns the record with the objects of its revision. Within a revision, it loads the chart only if the cluster has changed.
 func (r *run) render(next record.Record, isNew bool) (record.Record, error) {
 	env, err := environment.Open(r.cluster, environment.Options{
 		Namespace: r.owner.Namespace, Namespaces: r.parameters.namespaces, Stored: next.Environment, Previous: next.Objects, NewRevision: isNew,
+		MustRender: r.mustRender,
 	})
 	if err != nil {
 		return next, err
 	}
-	if !env.Changed() {
+	mustCompare, err := r.haveDefinitionsChanged(next.Definitions)
+	if err != nil {
+		return next, err
+	}
+	if !env.Changed() && !mustCompare {
 		if absent, err := r.absentShared(next.Shared); len(absent) == 0 {
 			return next, err
 		}
@@ -31,23 +39,55 @@ func (r *run) render(next record.Record, isNew bool) (record.Record, error) {
 	if err != nil {
 		return next, err
 	}
+	shared := next.Shared
 	next.Shared, next.Defined = sharedOf(renderer)
 	if _, err := r.absentShared(next.Shared); err != nil {
 		return next, err
 	}
-	if r.crds = renderer.CRDs(); !env.Changed() {
-		return next, nil
+	var definitions map[string]configurator.JSON
+	mustCompare = mustCompare || len(shared)+len(next.Shared) > 0 && (next.Definitions.Chart != r.chart.Digest || !slices.Equal(shared, next.Shared))
+	if mustCompare {
+		if definitions, err = r.readDefinitions(next.Shared, kubernetes.Live(), kubernetes.Follow()); err != nil {
+			return next, err
+		}
 	}
+	if r.crds = renderer.CRDs(); env.Changed() {
+		if next, err = r.produce(next, isNew, env, renderer); err != nil {
+			return next, explained(err)
+		}
+	}
+	// The comparison is slow, so it follows the last read of a render.
+	if mustCompare {
+		next.Definitions.Chart = r.chart.Digest
+		if next.Definitions.Different, err = differentDefinitions(r.crds, definitions); err == nil {
+			_, err = r.haveDefinitionsChanged(next.Definitions)
+		}
+	}
+	return next, err
+}
+
+// produce executes the templates.
+func (r *run) produce(next record.Record, isNew bool, env *environment.Environment, renderer *render.Renderer) (record.Record, error) {
 	r.hasRendered = true
+	isDue := r.isRenewalDue(next)
+	var found index
 	var drawn generated.State
 	var guard passwordGuard
 	rendered, seen, err := env.Render(renderer, func(pass environment.Pass) (rendered manifest.Manifest, err error) {
 		options := generated.Options{
 			State: next.Generated, Chart: r.chart.Digest, Now: r.now, NewRevision: isNew,
+			SameValues: len(r.edits) == 0 && r.stored.Record.Digest == r.digestWith(next.Generated.Chart),
+			Renew:      isDue, Previous: next.Objects, Accepted: r.wishes.regenerated, Kept: r.wishes.kept, Moves: r.wishes.moves,
+			Found: func(id manifest.ID) bool {
+				if found == nil {
+					found = env.Found(nil)
+				}
+				return found[id].Content != nil
+			},
 			Live: r.recoverable(next), Skips: r.setInput(next).Skips, Unchanged: isNew && next.Event == set.Takeover,
 		}
 		keeper := retainer{
-			owner: r.owner, live: r.live, env: env, previous: indexOf(withoutHooks(next.Objects)), trial: new(passwordGuard).around(pass), options: options,
+			owner: r.owner, live: r.live, env: env, previous: edited(withoutHooks(next.Objects), r.edits), trial: new(passwordGuard).around(pass), options: options,
 		}
 		draw := func() {
 			rendered, drawn, err = generated.Render(r.readingAhead(next, keeper.around(guard.around(pass))), options)
@@ -69,8 +109,16 @@ func (r *run) render(next record.Record, isNew bool) (record.Record, error) {
 	if err == nil && releaseOf(r.owner, next).IsUpgrade {
 		before := r.live.ownedBy(r.owner)
 		maps.Copy(before, indexOf(next.Objects))
-		unasked := slices.DeleteFunc(drawn.Secrets(), func(secret string) bool { return slices.Contains(r.regenerated, secret) })
-		err = guard.check(rendered.Objects, before, unasked)
+		err = guard.check(rendered.Objects, before, drawn.Unasked())
+	}
+	for _, e := range accepted(r.edits, rendered.Objects) {
+		drawn = drawn.Edited(e.secret, e.key, e.text)
+		r.output.Event(configurator.EventNormal, "EditAccepted", fmt.Sprintf("the release now uses the edited key %.253s of the %s", e.key, e.secret))
+	}
+	if isDue {
+		if next.Renewed = r.now; drawn.Renewal.After(next.Generated.Renewal) {
+			r.output.Event(configurator.EventNormal, "CertificateRenewed", "the host has renewed the certificates that were past two thirds of their life")
+		}
 	}
 	next.Objects, next.Notes, next.Generated, next.Environment = rendered.Objects, r.redactor.Notes(rendered.Notes), drawn, seen
 	next.Secrets = hiddenByHost(next, r.owner, slices.Concat(drawn.Secrets(), r.values.Secrets))
@@ -129,6 +177,12 @@ func (r *run) recoverable(previous record.Record) func([]manifest.ID) ([]manifes
 		}
 		err = r.live.read(named, nil)
 		owned := r.live.ownedBy(r.owner)
+		for id, object := range r.live.surveyed {
+			// The other objects must agree with one that stays as it is.
+			if r.live.reuses(id) {
+				owned[id] = object
+			}
+		}
 		for _, id := range sortedIDs(owned) {
 			nameless := manifest.ID{Group: id.Group, Kind: id.Kind, Namespace: id.Namespace}
 			if known[id].Content == nil && (slices.Contains(ids, id) || slices.Contains(ids, nameless)) {

@@ -2,6 +2,9 @@ package release
 
 import (
 	"fmt"
+	"maps"
+	"slices"
+	"time"
 
 	"configurator.dev/chart/internal/manifest"
 	"configurator.dev/chart/internal/record"
@@ -14,6 +17,10 @@ func (r *run) nextRecord(course course) (record.Record, error) {
 	stored, last := r.stored.Record, r.owner.Status
 	if course == begin {
 		return r.begin()
+	}
+	var err error
+	if r.edits, err = r.readEdits(stored); err != nil {
+		return stored, err
 	}
 	isChanged := r.isChanged()
 	mayBeInstalling := isChanged && stored.Event == set.Install && !last.showsDeployed(stored.Revision)
@@ -36,7 +43,39 @@ func (r *run) nextRecord(course course) (record.Record, error) {
 	case isChanged:
 		return r.revise(stored, eventAfter(stored, found), stored.Revision+1)
 	}
-	return r.render(stored, false)
+	return r.refresh(stored)
+}
+
+// refresh continues a revision. It renders again for a certificate that is due, and for an edit, which counts only if the chart takes it.
+func (r *run) refresh(stored record.Record) (record.Record, error) {
+	next := stored
+	for _, e := range r.edits {
+		next.Environment = next.Environment.Thawed([]manifest.ID{e.secret})
+	}
+	if r.isRenewalDue(stored) {
+		// A lookup would otherwise bring back a certificate from before the last renewal.
+		next.Environment = next.Environment.Thawed(slices.Collect(maps.Keys(stored.Environment.OwnSecrets())))
+	}
+	isNeeded := r.isRenewalDue(stored) || stored.Generated.NeedsLabels()
+	r.mustRender = isNeeded || len(r.edits) > 0
+	next, err := r.render(next, false)
+	if err == nil && !isNeeded && len(r.edits) > 0 && len(accepted(r.edits, next.Objects)) == 0 {
+		r.mustRender = false
+		return r.render(stored, false)
+	}
+	return next, err
+}
+
+// renewalOf returns the time of the next attempt to renew a certificate, or zero.
+func renewalOf(stored record.Record) time.Time {
+	if pause := stored.Renewed.Add(time.Hour); !stored.Generated.Renewal.IsZero() && pause.After(stored.Generated.Renewal) {
+		return pause
+	}
+	return stored.Generated.Renewal
+}
+
+func (r *run) isRenewalDue(stored record.Record) bool {
+	return !renewalOf(stored).IsZero() && r.now.After(renewalOf(stored))
 }
 
 // hookInTheWay returns the task of an upgrade, such as a migration, that a new revision would kill. An installation hands its tasks on.
@@ -55,11 +94,13 @@ func (r *run) hookInTheWay(course course) (hook manifest.ID, isWorking bool, err
 
 // isChanged reports whether the inputs call for a new revision.
 func (r *run) isChanged() bool {
-	return r.stored.Record.Digest != r.digest() || len(r.owner.keysToRegenerate(r.stored.Record)) > 0
+	return r.stored.Record.Digest != r.digest() || r.owner.wishesSince(r.stored.Record).exist()
 }
 
-func (r *run) digest() string {
-	return digestOf(r.chart.Digest, r.values.Merged, r.owner.Annotations[upgradeAnnotation])
+func (r *run) digest() string { return r.digestWith(r.chart.Digest) }
+
+func (r *run) digestWith(chart string) string {
+	return digestOf(append([]any{chart, r.values.Merged, r.owner.Annotations[upgradeAnnotation]}, r.values.Binary...)...)
 }
 
 // revise starts a revision after `previous`, which is empty if there is no record to continue.
@@ -67,24 +108,25 @@ func (r *run) revise(previous record.Record, event set.Event, number int) (recor
 	next := previous
 	next.Event, next.Revision, next.Digest, next.Helm.Uninstalled = event, number, r.digest(), false
 	next.Chart = record.Chart{Name: r.chart.Name, Version: r.chart.Version, AppVersion: r.chart.AppVersion}
-	keys := r.owner.keysToRegenerate(previous)
-	next.Generated, r.regenerated = previous.Generated.Regenerated(keys, r.provides)
+	r.wishes = r.owner.wishesSince(previous)
+	next.Generated = previous.Generated.Regenerated(r.wishes.regenerated, r.provides)
 	next, err := r.render(next, true)
-	if err != nil {
+	if err != nil || previous.Revision == 0 {
+		// Without a record, each regeneration counts as done.
 		return next, err
 	}
-	return next, checkRegenerated(keys, previous, next)
+	return next, r.checkRegenerated(r.wishes.regenerated, previous, next)
 }
 
 // begin adopts Helm's release, installs the chart, or rebuilds a lost record.
-func (r *run) begin() (record.Record, error) {
+func (r *run) begin() (next record.Record, err error) {
 	if r.hasHelmIntervened() {
 		if next, isAdopted, err := r.adopt(); isAdopted || err != nil {
 			return next, err
 		}
 	}
 	// Only a render tells which objects to look for.
-	next, err := r.revise(record.Record{}, set.Install, r.lastRevision()+1)
+	next, err = r.revise(record.Record{}, set.Install, r.lastRevision()+1)
 	if err != nil {
 		return next, err
 	}
@@ -92,13 +134,23 @@ func (r *run) begin() (record.Record, error) {
 	if event == set.Install {
 		return next, nil
 	}
-	r.output.Event(configurator.EventWarning, "RecordRebuilt",
-		fmt.Sprintf("the release has objects, but no current record %s; the host takes the generated values from the objects", r.owner.recordName()))
+	// Another tool has installed such objects, and has left no revision.
+	isMovingIn := r.lastRevision() == 0 && !slices.ContainsFunc(withoutHooks(next.Objects), func(object manifest.Object) bool {
+		return r.owner.owns(r.live.surveyed[object.ID])
+	})
+	upgrade := number + 1
+	if isMovingIn {
+		upgrade = number
+		defer func() { next.Adoption = "the host has taken over the objects that the rules adopt" }()
+	} else {
+		r.output.Event(configurator.EventWarning, "RecordRebuilt",
+			fmt.Sprintf("the release has objects, but no current record %s; the host takes the generated values from the objects", r.owner.recordName()))
+	}
 	if event == set.Takeover {
 		next, err = r.revise(record.Record{}, set.Takeover, number)
 		if err != nil || len(changedFields(next.Objects, nil, r.live.ownedBy(r.owner))) == 0 {
 			return next, err
 		}
 	}
-	return r.revise(record.Record{}, set.Upgrade, number+1)
+	return r.revise(record.Record{}, set.Upgrade, upgrade)
 }

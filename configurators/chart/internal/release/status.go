@@ -2,6 +2,7 @@ package release
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -23,12 +24,12 @@ const (
 // maxRequeue keeps the wait for a certificate's expiry within the range of any timer.
 const maxRequeue = 20 * 24 * time.Hour
 
-const renewalRemedy = "change the annotation " + upgradeAnnotation + " to renew it"
+const renewalRemedy = "the chart looks it up and the host lacks its issuer's key, so provide a new one in the values, or switch the chart's feature off and on"
 
 const providedWarning = "a Secret's tls.crt that the host did not issue has expired or is past two thirds of its life; " +
 	"provide a new one in the values, or switch the chart's feature off and on if Helm generated it"
 
-const dueWarning = "a certificate is past two thirds of its life; " + renewalRemedy
+const dueWarning = "a certificate is past two thirds of its life, and the host cannot renew it; " + renewalRemedy
 
 const uninstalledWarning = "`helm uninstall` has deleted the objects, and the host creates them again; to remove the release, delete this object"
 
@@ -79,13 +80,26 @@ func statusOf(owner *Owner, next record.Record, served kinds, now time.Time) sta
 	warn(!next.Generated.Renewal.IsZero() && now.After(next.Generated.Renewal), dueWarning)
 	warn(!next.Generated.ProvidedRenewal.IsZero() && now.After(next.Generated.ProvidedRenewal), providedWarning)
 	warn(len(next.Generated.Replaced) > 0, replacedWarning(next))
+	warn(len(next.Generated.Outdated) > 0, outdatedWarning(next))
+	warn(len(next.Definitions.Different) > 0, definitionsWarning(next))
 	warn(next.Helm.Uninstalled, uninstalledWarning)
 	return shown
 }
 
 func replacedWarning(next record.Record) string {
-	return fmt.Sprintf("revision %d has replaced a generated value in %s; the previous chart and values bring back a password, but no certificate or private key",
+	return fmt.Sprintf("revision %d has replaced a generated value in %s, because its function or the text beside it has changed",
 		next.Revision, listed(next.Generated.Replaced))
+}
+
+func outdatedWarning(next record.Record) string {
+	return fmt.Sprintf("the chart asks for another value in %s, and the host keeps the old one; to replace it, add that to the annotation %s",
+		listed(next.Generated.Outdated), regenerateAnnotation)
+}
+
+func definitionsWarning(next record.Record) string {
+	return fmt.Sprintf("the cluster has other versions or fields than crds/ for %s; the host never updates those, "+
+		"so run `helm show crds CHART | kubectl apply --server-side --force-conflicts -f -` with the newest chart in use",
+		listed(slices.Sorted(maps.Keys(next.Definitions.Different))))
 }
 
 // obstacle is the content of the gate. It is empty if only the set decides.

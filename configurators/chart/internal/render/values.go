@@ -20,15 +20,8 @@ func init() { log.SetOutput(io.Discard) }
 
 // applyValues removes the disabled subcharts from the chart, and returns .Values.
 func applyValues(chart *v2.Chart, given map[string]any) (map[string]any, error) {
-	// Each number of a values file is a float64.
-	file := map[string]any{}
-	text, err := json.Marshal(given)
-	if err == nil && given != nil {
-		err = json.Unmarshal(text, &file)
-	}
-	if err == nil {
-		err = chartutil.ProcessDependencies(chart, file)
-	}
+	file, _ := asFile(given).(map[string]any)
+	err := chartutil.ProcessDependencies(chart, file)
 	var values map[string]any
 	if err == nil {
 		values, err = util.CoalesceValues(chart, file)
@@ -37,6 +30,30 @@ func applyValues(chart *v2.Chart, given map[string]any) (map[string]any, error) 
 		return nil, fmt.Errorf("%s/values.yaml: cannot merge the values: %w", chart.Name(), err)
 	}
 	return values, checkSchemas(chart, values, nil)
+}
+
+// asFile copies values as Helm reads them from a file, where each number is a float64. A string keeps its bytes.
+func asFile(value any) any {
+	switch value := value.(type) {
+	case map[string]any:
+		table := make(map[string]any, len(value))
+		for key, field := range value {
+			table[key] = asFile(field)
+		}
+		return table
+	case []any:
+		list := make([]any, len(value))
+		for i, item := range value {
+			list[i] = asFile(item)
+		}
+		return list
+	case json.Number:
+		number, _ := value.Float64() // One that is too large is infinite.
+		return number
+	case int:
+		return float64(value)
+	}
+	return value
 }
 
 // copier makes deep copies. A table that occurs twice stays one table: Helm shares some between

@@ -33,6 +33,8 @@ func (r *release) nodes(p Progress) ([]*node, []configurator.Request) {
 		case e.byID[hook.ID] != nil:
 		case hook.isTask() && !hook.goesAfter("hook-succeeded"):
 			e.keepTask(hook)
+		case !hook.isTransient() && slices.Contains(r.Renewed, hook.ID) && hook.has(preInstall, postInstall, preUpgrade, postUpgrade):
+			e.add(hook, "")
 		case !hook.isTransient() && hook.has(preInstall, postInstall):
 			e.add(hook, "").entry.OnExisting = configurator.OnExistingCreateOnly
 		}
@@ -101,6 +103,10 @@ func (e *entries) add(o *object, run string) *node {
 	// A change would run an expired Job again.
 	if e.progress.Readopted > 0 && !o.isTransient() && !o.is("batch", "Job") {
 		child(child(content, "metadata"), "annotations")[adoptionAnnotation] = strconv.Itoa(e.progress.Readopted)
+	}
+	// The host keeps whatever has this annotation, so it cannot stay if a rule decides otherwise.
+	if o.isKept() && !o.isHook() && n.entry.OnDelete != configurator.OnDeleteRetain {
+		delete(child(child(content, "metadata"), "annotations"), resourcePolicy)
 	}
 	n.entry.Name, n.entry.Content = nameOf("", o), kubernetes.Content(content)
 	if o.isTransient() {

@@ -11,7 +11,7 @@ import (
 	"configurator.dev/chart/internal/manifest"
 )
 
-const hookAnnotation = "helm.sh/hook"
+const hookAnnotation, resourcePolicy = "helm.sh/hook", "helm.sh/resource-policy"
 
 // The events of hooks, apart from tests.
 const (
@@ -83,7 +83,7 @@ func (o *object) isTask() bool { return o.isHook() && (o.is("batch", "Job") || o
 
 func (o *object) isTransient() bool { return o.isTask() || o.isHook() && o.goesAfter("hook-succeeded") }
 
-func (o *object) isKept() bool { return slices.Contains(o.list("helm.sh/resource-policy"), "keep") }
+func (o *object) isKept() bool { return slices.Contains(o.list(resourcePolicy), "keep") }
 
 func (o *object) is(group string, kinds ...string) bool {
 	return o.ID.Group == group && slices.Contains(kinds, o.ID.Kind)

@@ -42,7 +42,7 @@ func (r *release) claim(p *Progress) error {
 			}
 			p.Claimed[o.ID.String()] = true
 		} else if o.has(preDelete, postDelete) {
-			return fmt.Errorf("%s: a hook would replace %s, which does not belong to the release; delete it, or add %q to the parameter skipHooks",
+			return fmt.Errorf("%s: a hook would replace %s, which does not belong to the release; give the hook another name, or add %q to the parameter skipHooks",
 				o.Source, o.ID, o.ID.Name)
 		}
 	}

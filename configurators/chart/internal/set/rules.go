@@ -90,6 +90,16 @@ func (s Selector) matches(id manifest.ID) bool {
 		(s.Name == "" || s.Name == id.Name || isPattern && strings.HasSuffix(id.Name, suffix))
 }
 
+// OnExisting returns the option that the rules give an object.
+func OnExisting(rules []Rule, id manifest.ID) (option configurator.OnExisting) {
+	for _, rule := range rules {
+		if rule.Match != nil && rule.Match.matches(id) {
+			option = cmp.Or(onExisting[rule.OnExisting], option)
+		}
+	}
+	return option
+}
+
 // apply sets the options. Only its annotations decide when a transient hook is created, done and deleted.
 func (r Rule) apply(entry *configurator.DesiredEntry, isTransient bool) {
 	entry.Timeout = cmp.Or(time.Duration(r.TimeoutSeconds)*time.Second, entry.Timeout)

@@ -41,7 +41,9 @@ type Input struct {
 	Adopt bool
 	// Overwritten is true if Helm has written the members since the last build.
 	Overwritten bool
-	Rules       []Rule
+	// Renewed has the objects with a certificate, once the release has renewed one. A hook among them stays current.
+	Renewed []manifest.ID
+	Rules   []Rule
 	// SkipHooks lists events, names of objects, and ends of the paths of templates.
 	SkipHooks []string
 	// Resource finds a served kind.

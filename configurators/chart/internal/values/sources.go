@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	configurator "configurator.dev/sdk"
 	"configurator.dev/sdk/kubernetes"
@@ -17,9 +18,11 @@ const maxSources = 64
 
 // source is an item of spec.valuesFrom.
 type source struct {
-	Kind       string `json:"kind"`
-	Name       string `json:"name"`
-	Key        string `json:"key"`
+	Kind string `json:"kind"`
+	Name string `json:"name"`
+	Key  string `json:"key"`
+	// ValuesKey is the name that Flux has for Key.
+	ValuesKey  string `json:"valuesKey"`
 	TargetPath string `json:"targetPath"`
 	Optional   bool   `json:"optional"`
 }
@@ -30,7 +33,7 @@ func readSources(cluster *configurator.Cluster, namespace string, list configura
 	decoder := json.NewDecoder(strings.NewReader(string(cmp.Or(list, "null"))))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&sources); err != nil {
-		return nil, fmt.Errorf("spec.valuesFrom must be a list of {kind, name, key, targetPath, optional}: %w", err)
+		return nil, fmt.Errorf("spec.valuesFrom must be a list of {kind, name, key or valuesKey, targetPath, optional}: %w", err)
 	}
 	if len(sources) > maxSources {
 		return nil, fmt.Errorf("spec.valuesFrom has %d items; use at most %d", len(sources), maxSources)
@@ -40,6 +43,9 @@ func readSources(cluster *configurator.Cluster, namespace string, list configura
 		resource, isKnown := map[string]kubernetes.Resource{"Secret": kubernetes.Secret, "ConfigMap": kubernetes.ConfigMap}[source.Kind]
 		if !isKnown || source.Name == "" || strings.ContainsAny(source.Name, "/%") {
 			return nil, fmt.Errorf("spec.valuesFrom[%d] needs the kind Secret or ConfigMap, and a name in the namespace %s", i, namespace)
+		}
+		if source.Key != "" && source.ValuesKey != "" && source.Key != source.ValuesKey {
+			return nil, fmt.Errorf("spec.valuesFrom[%d] has both key and valuesKey; remove one", i)
 		}
 		reads[i] = resource.Get(namespace, source.Name, kubernetes.Follow(".data", ".binaryData"))
 	}
@@ -62,7 +68,7 @@ func readSources(cluster *configurator.Cluster, namespace string, list configura
 
 // valuesIn returns the values in an object, which is empty if it does not exist.
 func (s source) valuesIn(object configurator.JSON) (values Values, err error) {
-	key := cmp.Or(s.Key, "values.yaml")
+	key := cmp.Or(s.Key, s.ValuesKey, "values.yaml")
 	field, isEncoded := object.At("data", key), s.Kind == "Secret"
 	if field.JSON() == "" {
 		field, isEncoded = object.At("binaryData", key), true
@@ -87,6 +93,9 @@ func (s source) valuesIn(object configurator.JSON) (values Values, err error) {
 		values.Merged, err = parse(text, fmt.Sprintf("the key %q has no `targetPath`, and", key))
 	} else {
 		values.Merged, err = nest(s.TargetPath, text)
+		if !utf8.ValidString(text) {
+			values.Binary = []any{[]byte(text)}
+		}
 	}
 	if s.Kind == "Secret" {
 		values.Secrets = leaves(values.Merged)

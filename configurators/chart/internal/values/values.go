@@ -18,6 +18,8 @@ type Values struct {
 	Merged map[string]any
 	// Secrets has the texts and numbers that may have come from a Secret.
 	Secrets []string
+	// Binary has the bytes of each value that is no text. JSON would confuse two of them.
+	Binary []any
 }
 
 // Read merges the parameter `values`, the sources of spec.valuesFrom and the rest of the spec, in this order.
@@ -33,7 +35,7 @@ func Read(cluster *configurator.Cluster, namespace string, parameter, spec confi
 	delete(own, "valuesFrom")
 	layers, err := readSources(cluster, namespace, spec.At("valuesFrom").JSON())
 	for _, layer := range append(layers, Values{Merged: own}) {
-		values = Values{loader.MergeMaps(values.Merged, layer.Merged), append(values.Secrets, layer.Secrets...)}
+		values = Values{loader.MergeMaps(values.Merged, layer.Merged), append(values.Secrets, layer.Secrets...), append(values.Binary, layer.Binary...)}
 	}
 	return values, err
 }
@@ -48,7 +50,7 @@ func defaults(parameter configurator.JSON) (values Values, err error) {
 		return values, errors.New("the parameter `values` must be a map, or YAML text")
 	}
 	parsed, err := parse(text, "the parameter `values`")
-	return Values{parsed, leaves(parsed)}, err
+	return Values{Merged: parsed, Secrets: leaves(parsed)}, err
 }
 
 // parse reads a file of values. Its error has only the line, because the parser quotes its input.

@@ -3,6 +3,7 @@
 mod audit;
 mod infrastructure;
 mod lifecycle;
+mod moving;
 mod public;
 mod scene;
 

@@ -1,0 +1,70 @@
+package generated
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// item identifies the element of a list or a map for which a loop draws. A number is a position, and identifies nothing.
+type item struct {
+	name string
+	// texts has the strings of an element without a name.
+	texts []string
+}
+
+func itemOf(element any) (i item) {
+	isText := func(text string) bool { return text != "" && !strings.Contains(text, "\n") }
+	if text, _ := element.(string); isText(text) {
+		return item{name: text}
+	}
+	fields, _ := element.(map[string]any)
+	for _, key := range []string{"name", "username", "user", "login", "email", "id", "key"} {
+		if text, _ := fields[key].(string); isText(text) {
+			return item{name: text}
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(fields)) {
+		if text, _ := fields[key].(string); isText(text) {
+			i.texts = append(i.texts, text)
+		}
+	}
+	return i
+}
+
+// items returns an iterator that a range with this number of variables treats like the collection, and that notes each element.
+func (p *pass) items(variables int, collection any) any {
+	all := reflect.ValueOf(collection)
+	isMap := all.Kind() == reflect.Map && all.Type().Key() == reflect.TypeFor[string]()
+	if !isMap && all.Kind() != reflect.Slice || all.Len() == 0 {
+		return collection
+	}
+	each := func(yield func(any, any) bool) {
+		f := p.frame()
+		outer := slices.Clip(f.items)
+		defer func() { f.items = outer }()
+		if !isMap {
+			for i := range all.Len() {
+				element := all.Index(i).Interface()
+				if f.items = append(outer, itemOf(element)); !yield(i, element) {
+					return
+				}
+			}
+			return
+		}
+		elements := map[string]any{}
+		for key, element := range all.Seq2() {
+			elements[key.String()] = element.Interface()
+		}
+		for _, key := range slices.Sorted(maps.Keys(elements)) {
+			if f.items = append(outer, item{name: key}); !yield(key, elements[key]) {
+				return
+			}
+		}
+	}
+	if variables > 1 {
+		return each
+	}
+	return func(yield func(any) bool) { each(func(_, element any) bool { return yield(element) }) }
+}
