@@ -78,7 +78,9 @@ pub fn new(
     let chart = Chart::read(source, &args.access)?;
     let folder = destination(source, folder)?;
     let values = read_values(&args.values)?;
-    let runner = ScenarioRunner::new(ScenarioModules::new(&[])?, None)?;
+    let folders = std::env::var_os("CONFIGURATOR_MODULES").unwrap_or_default();
+    let folders = Vec::from_iter(std::env::split_paths(&folders).filter(|folder| folder.is_dir()));
+    let runner = ScenarioRunner::new(ScenarioModules::new(&folders)?, None)?;
     let module = guest::load(runner.guest(), &chart.bytes, source)?;
     let report = inspection::inspect(runner.guest(), &module, &values)?;
     let [group, kind, plural] = kind.names();

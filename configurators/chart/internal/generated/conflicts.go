@@ -62,19 +62,23 @@ func (v *review) check() error {
 				dropped = union(dropped, []Key{at.key()})
 			}
 		}
-		isExchanged := isAdded && slices.ContainsFunc(lost, func(at place) bool { return at.fieldID == f.fieldID }) &&
-			!slices.ContainsFunc(f.holes, func(h *hole) bool { return len(h.calls) > 0 && len(h.calls[0].items) > 0 })
+		// A loop may well lose one item and gain another.
+		isForItems := slices.ContainsFunc(f.holes, func(h *hole) bool { return slices.ContainsFunc(h.calls, (*call).isForItem) })
+		isExchanged := isAdded && slices.ContainsFunc(lost, func(at place) bool { return at.fieldID == f.fieldID })
+		isUnseen := slices.ContainsFunc(f.holes, func(h *hole) bool { return slices.ContainsFunc(h.calls, v.isUnseen) })
 		switch {
-		case slices.Contains(v.Accepted, key) || slices.Contains(v.Kept, key) && !isChanged:
-			v.settled = append(v.settled, key)
+		case slices.Contains(v.Accepted, key):
+			if isChanged || isUnseen {
+				v.settled = append(v.settled, key)
+			}
 		case isChanged && (isNewChart || live != nil):
 			conflict.Changed = union(conflict.Changed, []Key{key})
 		case isAdded && len(dropped) > 0:
 			conflict.Added, conflict.Dropped = union(conflict.Added, []Key{key}), union(conflict.Dropped, dropped)
-			if slices.ContainsFunc(f.holes, func(h *hole) bool { return !slices.ContainsFunc(h.calls, v.isNew) }) {
+			if slices.ContainsFunc(f.holes, func(h *hole) bool { return !slices.ContainsFunc(h.calls, v.isUnseen) }) {
 				conflict.Mixed = union(conflict.Mixed, []Key{key})
 			}
-		case isExchanged || isChanged && isAdded:
+		case !isForItems && (isExchanged || isChanged && isAdded) || isAdded && v.endsLookup(f):
 			v.replaced = union(v.replaced, []Key{key})
 		}
 	}
@@ -110,9 +114,18 @@ func (v *review) overwritten() (keys []Key) {
 	return keys
 }
 
+// endsLookup reports whether a field loses a value that the chart has kept by itself so far.
+func (v *review) endsLookup(f *field) bool {
+	return slices.ContainsFunc(v.State.Draws, func(d draw) bool {
+		return d.LookedUp && !v.final.shows(&d) && slices.ContainsFunc(d.Places, func(at place) bool { return at.fieldID == f.fieldID })
+	})
+}
+
+func (v *review) isUnseen(c *call) bool { return c.origin == nil && !v.live.found[c] && c.lasting() }
+
 // isNew reports whether nobody has seen the value of a call, and nobody has agreed to it.
 func (v *review) isNew(c *call) bool {
-	return c.origin == nil && !v.live.found[c] && c.lasting() && !slices.ContainsFunc(c.places, func(at place) bool {
+	return v.isUnseen(c) && !slices.ContainsFunc(c.places, func(at place) bool {
 		return slices.Contains(v.Accepted, at.key()) || slices.Contains(v.Kept, at.key())
 	})
 }
@@ -127,10 +140,11 @@ func (v *review) changes(f *field, before, rendered, pinned string, isLive bool)
 		isAsked := slices.ContainsFunc(h.calls, func(c *call) bool {
 			return c.origin != nil && c.origin.fresh || isLive && h.plain == nil && v.live.replaced[c.Site]
 		})
-		if !h.lasting() || isAsked || old[h] == "" || collapse(old[h]) == collapse(now[h]) || !isLive && !v.hadDraw(h) {
+		hasMoved := !isLive && now[h] != "" && slices.ContainsFunc(h.calls, (*call).isForItem) && strings.Contains(before, now[h])
+		if !h.lasting() || isAsked || hasMoved || old[h] == "" || collapse(old[h]) == collapse(now[h]) || !isLive && !v.hadDraw(h) {
 			continue
 		}
-		if !slices.Contains(v.Kept, f.key()) || h.isPEM() || own[h] == "" {
+		if !slices.Contains(v.Kept, f.key()) || h.isPEM() || own[h] == "" || len(f.holes) > 1 && h.lacksItsName() {
 			isChanged = true
 		} else if len(f.holes) == 1 && unstructured.Replace(rendered) == unstructured.Replace(own[h]) {
 			v.pins = append(v.pins, pin{Field: f.fieldID, Own: rendered, Live: before, Whole: true})

@@ -53,6 +53,10 @@ type Options struct {
 	Skips func(manifest.Object) bool
 	// Unchanged is true if Helm rendered the live objects from the same chart and values.
 	Unchanged bool
+	// Differs is true if the live objects are known to come from another chart or other values.
+	Differs bool
+	// Rotates is true if the values have a switch that asks the chart for new secrets.
+	Rotates bool
 }
 
 // Render calls render with the generating functions until each field has its value. The templates

@@ -33,8 +33,14 @@ func itemOf(element any) (i item) {
 	return i
 }
 
+// isForItem reports whether a call draws for an element that has an identity.
+func (c *call) isForItem() bool {
+	return slices.ContainsFunc(c.items, func(i item) bool { return i.name != "" || len(i.texts) > 0 })
+}
+
 // items returns an iterator that a range with this number of variables treats like the collection, and that notes each element.
-func (p *pass) items(variables int, collection any) any {
+// If the collection has the positions of the list `counted`, it notes the elements of that list.
+func (p *pass) items(variables int, counted, collection any) any {
 	all := reflect.ValueOf(collection)
 	isMap := all.Kind() == reflect.Map && all.Type().Key() == reflect.TypeFor[string]()
 	if !isMap && all.Kind() != reflect.Slice || all.Len() == 0 {
@@ -47,7 +53,11 @@ func (p *pass) items(variables int, collection any) any {
 		if !isMap {
 			for i := range all.Len() {
 				element := all.Index(i).Interface()
-				if f.items = append(outer, itemOf(element)); !yield(i, element) {
+				noted := element
+				if list, _ := counted.([]any); i < len(list) {
+					noted = list[i]
+				}
+				if f.items = append(outer, itemOf(noted)); !yield(i, element) {
 					return
 				}
 			}

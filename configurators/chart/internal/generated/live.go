@@ -36,14 +36,26 @@ func (r *run) readLive(survey *pass) (_ *live, err error) {
 	}
 	for _, from := range l.fields() {
 		for _, to := range survey.secretsFirst() {
-			if slices.ContainsFunc(r.Moves, func(m Move) bool { return m.links(to.fieldID, from.fieldID) }) {
+			if r.moves(to.fieldID, from.fieldID) {
 				l.add(to.fieldID, from.text)
 				l.moved[from.fieldID] = true
 			}
 		}
 	}
+	for _, f := range survey.secretsFirst() {
+		// Nothing but their order shows whose values such a text has, and the items may have changed.
+		if other := l.field(f.fieldID); other != nil && r.Differs && !l.moved[f.fieldID] && len(f.holes) > 1 && slices.ContainsFunc(f.holes, (*hole).lacksItsName) {
+			other.text = "\n" + masked
+		}
+	}
 	l.addPrevious(r)
 	return l, err
+}
+
+func (h *hole) lacksItsName() bool {
+	return slices.ContainsFunc(h.calls, func(c *call) bool {
+		return len(c.items) > 0 && !strings.Contains(h.field.Object.Name+h.field.Path+h.field.text, c.items[len(c.items)-1].name)
+	})
 }
 
 // liveObjects reads the objects that have holes, and the configuration that checksums may cover.
@@ -205,7 +217,7 @@ func (l *live) passwords(final *pass) (draws []draw) {
 // password returns a draw for the expanded content of a Secret's key.
 func password(id fieldID, content string) draw {
 	text := unstructured.Replace(content)
-	d := draw{Site: site{Kind: kindText}, value: value{Value: text}, usage: usage{Places: []place{{fieldID: id}}}}
+	d := draw{Site: site{Kind: kindText}, value: value{Value: text}, usage: usage{Places: []place{{fieldID: id}}, LookedUp: true}}
 	if strings.Trim(text, alphanumeric) != "" {
 		inner, _ := unwrap(content)
 		d.Value, d.Pinned = randomString(alphanumeric, max(len(text), minTraceable)), collapse(inner)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"text/template"
@@ -25,7 +26,7 @@ func Mark(name string, source []byte) []byte {
 // IgnoreMarks returns the functions that a marked template needs outside of [Render].
 func IgnoreMarks() template.FuncMap {
 	ignore := func(...any) string { return "" }
-	return template.FuncMap{"_enter": ignore, "_leave": ignore, "_loop": ignore, "_at": ignore, "_items": func(_ int, all any) any { return all }}
+	return template.FuncMap{"_enter": ignore, "_leave": ignore, "_loop": ignore, "_at": ignore, "_items": func(_ int, _, all any) any { return all }}
 }
 
 // reach tells how well a statement identifies a draw.
@@ -135,7 +136,8 @@ func statements(text, define string, list *parse.ListNode, within reach) (found 
 			}
 			// Any loop may include a template that draws.
 			end := strings.TrimSuffix(text[:strings.LastIndex(text[:node.List.Pos], "}}")], "-")
-			found = append(append(found, inner...), statement{offset: len(end), mark: fmt.Sprintf(" | _items %d ", len(node.Pipe.Decl))})
+			mark := fmt.Sprintf(" | _items %d %s ", len(node.Pipe.Decl), counted(node.Pipe))
+			found = append(append(found, inner...), statement{offset: len(end), mark: mark})
 		case *parse.ActionNode:
 			if draws := countDraws(node.Pipe); draws > 0 {
 				label := digest(strings.TrimSpace(text[lineAt(text, offset).start:offset]), node.String())
@@ -147,6 +149,16 @@ func statements(text, define string, list *parse.ListNode, within reach) (found 
 		}
 	}
 	return found
+}
+
+var positions = regexp.MustCompile(`(?:^|= )(?:until \(len ([$.\w]+)\)|len ([$.\w]+) \| until)$`)
+
+// counted returns the list over whose positions a loop runs, as in `until (len .Values.users)`, or else an empty text.
+func counted(pipe *parse.PipeNode) string {
+	if found := positions.FindStringSubmatch(pipe.String()); found != nil {
+		return found[1] + found[2]
+	}
+	return `""`
 }
 
 func countDraws(node parse.Node) (count int) {

@@ -19,8 +19,9 @@ func (f fieldID) key() Key {
 // Move gives a key the values of another one. Without names, it covers all keys of two objects.
 type Move struct{ To, From Key }
 
-func (m Move) links(to, from fieldID) bool {
-	return m == Move{to.key(), from.key()} || m == Move{Key{Object: to.Object.Name}, Key{Object: from.Object.Name}} && to.Path == from.Path
+func (r *run) moves(to, from fieldID) bool {
+	return slices.Contains(r.Moves, Move{to.key(), from.key()}) ||
+		to.Path == from.Path && slices.Contains(r.Moves, Move{Key{Object: to.Object.Name}, Key{Object: from.Object.Name}})
 }
 
 // match sets the origin of each call. A draw belongs to the call that lands in one of its places.
@@ -55,22 +56,31 @@ func (r *run) match(survey, guess *pass) {
 		pair(at(func(c *call) []place { return c.own }, theirs))
 		pair(at(func(c *call) []place { return c.places }, theirs))
 	}
-	pair(func(c *call, d *draw) bool {
-		if _, isTaken := served[d]; isTaken {
-			return false
-		}
-		// Within one chart, the statement tells equal lines apart. A call that lands nowhere has only its statement.
-		isStatement := c.Site == d.Site && d.Layout != ""
-		if len(c.places) == 0 {
-			return isStatement && (c.Args == d.Args || c.Site.Kind.text())
-		}
-		isStatement = isStatement && r.Chart == r.State.Chart && len(c.items) == 0 && c.Site.Statement != ""
-		return d.returnsTo(c) || slices.ContainsFunc(c.places, func(to place) bool {
-			return slices.ContainsFunc(d.Places, func(from place) bool {
-				return isStatement && from.fieldID == to.fieldID && from.Label == to.Label && from.wording == wording{} ||
-					slices.ContainsFunc(r.Moves, func(m Move) bool { return m.links(to.fieldID, from.fieldID) })
+	// The remaining calls take only unused draws.
+	unused := func(belongs func(c *call, d *draw, to, from place) bool) func(*call, *draw) bool {
+		return func(c *call, d *draw) bool {
+			return served[d] == nil && slices.ContainsFunc(c.places, func(to place) bool {
+				return slices.ContainsFunc(d.Places, func(from place) bool { return belongs(c, d, to, from) })
 			})
-		})
+		}
+	}
+	// Within one chart, the statement tells equal lines apart.
+	pair(unused(func(c *call, d *draw, to, from place) bool {
+		return r.Chart == r.State.Chart && c.Site == d.Site && c.Site.Statement != "" && len(c.items) == 0 && d.Layout != "" &&
+			from.fieldID == to.fieldID && from.Label == to.Label && from.wording == wording{}
+	}))
+	pair(unused(func(_ *call, _ *draw, to, from place) bool {
+		return r.moves(to.fieldID, from.fieldID) && to.Word == from.Word
+	}))
+	pair(unused(func(c *call, _ *draw, to, from place) bool {
+		return r.moves(to.fieldID, from.fieldID) && (!c.isForItem() || from.whole())
+	}))
+	pair(func(c *call, d *draw) bool {
+		if _, isTaken := served[d]; isTaken || len(c.places) > 0 {
+			return !isTaken && d.returnsTo(c)
+		}
+		// A call that lands nowhere has only its statement.
+		return c.Site == d.Site && d.Layout != "" && (c.Args == d.Args || c.Site.Kind.text())
 	})
 }
 

@@ -19,6 +19,8 @@ type place struct {
 	// whole text if that has the line twice.
 	Shared bool   `json:"shared,omitempty"`
 	Line   string `json:"line,omitempty"`
+	// Word is the item, or else the word without punctuation. It pairs the values of two texts if a person moves them.
+	Word string `json:"word,omitempty"`
 	wording
 }
 
@@ -43,6 +45,7 @@ var (
 	unstructured = strings.NewReplacer(opening, "", closing, "", itemEnd, "")
 	lastWord     = regexp.MustCompile(`[^` + separators + `]*[\pL\pN][^\pL\pN]*$`)
 	lastFlag     = regexp.MustCompile(`(?:^|\n)(-\S+` + itemEnd + `\n)$`)
+	punctuation  = regexp.MustCompile(`[^\pL\pN]`)
 	itemIndex    = regexp.MustCompile(`/#\d+`)
 )
 
@@ -106,6 +109,14 @@ func (l label) text(items []item) string {
 	return digest(text)
 }
 
+// essence returns the item of a call, or else the bare word.
+func (l label) essence(c *call) string {
+	if c.isForItem() {
+		return label{}.text(c.items)
+	}
+	return label{word: punctuation.ReplaceAllString(l.word, "")}.text(nil)
+}
+
 // placesIn returns the place of each of the ordered holes, for each of its calls.
 func placesIn(f *field) (all [][]place) {
 	text, offsets := mask(f.text, spansOf(f.holes))
@@ -117,9 +128,9 @@ func placesIn(f *field) (all [][]place) {
 		for _, c := range h.calls {
 			at := place{fieldID: f.fieldID, Line: digest(l.line)}
 			if !isWhole || itemIndex.MatchString(f.Path) {
-				at.Label = l.text(c.items)
+				at.Label, at.Word = l.text(c.items), l.essence(c)
 			}
-			if slices.ContainsFunc(c.items, func(i item) bool { return i.name != "" || len(i.texts) > 0 }) {
+			if c.isForItem() {
 				at.Path = itemIndex.ReplaceAllString(f.Path, "/#")
 			}
 			places = append(places, at)

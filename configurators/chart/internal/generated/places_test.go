@@ -20,16 +20,17 @@ var formats = func() map[string][2]string {
 	}
 	const pw = `(\w{16})`
 	return map[string][2]string{
-		"Secrets":     {each(secret("{{ .name | sha1sum }}", "p: {{ .name }} DRAW")), `\bNAME ` + pw},
-		"keys":        {secret("s", "a: b", each("\n  {{ .name | sha1sum }}: {{ .name }} DRAW")), `\bNAME ` + pw},
-		"lines":       {file("\n{{ .name }}:DRAW"), `(?m)^NAME:` + pw},
-		"name last":   {file("\nDRAW {{ .role }} {{ .name }}"), `(?m)^` + pw + ` \w+ NAME$`},
-		"pairs":       {file("\nUSER={{ .name }}\nROLE={{ .role }}\nPASSWORD=DRAW"), `USER=NAME\n.*\nPASSWORD=` + pw},
-		"YAML":        {file("\n- role: {{ .role }}\n  name: {{ .name }}\n  password: DRAW"), `name: NAME\n  password: ` + pw},
-		"INI":         {file("\n[{{ .name }}]\nrole = {{ .role }}\npassword = DRAW"), `\[NAME\]\n.*\npassword = ` + pw},
-		"JSON":        {file(`{"user":"{{ .name }}","role":"{{ .role }}","password":"DRAW"},`), `"NAME","role":"\w+","password":"` + pw},
-		"by position": {secret("s", "conf: |\n    #{{ range $i := until (len .Values.users) }}\n    {{ (index $.Values.users $i).name }}=DRAW{{ end }}"), `(?m)^NAME=` + pw},
-		"a list":      {"apiVersion: example.org/v1\nkind: Users\nmetadata: {name: u}\nspec:\n  users:" + each("\n  - {login: '{{ .name }} DRAW'}"), `\bNAME ` + pw},
+		"Secrets":                {each(secret("{{ .name | sha1sum }}", "p: {{ .name }} DRAW")), `\bNAME ` + pw},
+		"keys":                   {secret("s", "a: b", each("\n  {{ .name | sha1sum }}: {{ .name }} DRAW")), `\bNAME ` + pw},
+		"lines":                  {file("\n{{ .name }}:DRAW"), `(?m)^NAME:` + pw},
+		"name last":              {file("\nDRAW {{ .role }} {{ .name }}"), `(?m)^` + pw + ` \w+ NAME$`},
+		"pairs":                  {file("\nUSER={{ .name }}\nROLE={{ .role }}\nPASSWORD=DRAW"), `USER=NAME\n.*\nPASSWORD=` + pw},
+		"YAML":                   {file("\n- role: {{ .role }}\n  name: {{ .name }}\n  password: DRAW"), `name: NAME\n  password: ` + pw},
+		"INI":                    {file("\n[{{ .name }}]\nrole = {{ .role }}\npassword = DRAW"), `\[NAME\]\n.*\npassword = ` + pw},
+		"JSON":                   {file(`{"user":"{{ .name }}","role":"{{ .role }}","password":"DRAW"},`), `"NAME","role":"\w+","password":"` + pw},
+		"by position":            {secret("s", "conf: |\n    #{{ range $i := until (len .Values.users) }}\n    {{ (index $.Values.users $i).name }}=DRAW{{ end }}"), `(?m)^NAME=` + pw},
+		"by position, name last": {secret("s", "conf: |\n    #{{ range $i := until (len .Values.users) }}\n    - password: DRAW\n      name: {{ (index $.Values.users $i).name }}{{ end }}"), `password: ` + pw + `\n  name: NAME\b`},
+		"a list":                 {"apiVersion: example.org/v1\nkind: Users\nmetadata: {name: u}\nspec:\n  users:" + each("\n  - {login: '{{ .name }} DRAW'}"), `\bNAME ` + pw},
 	}
 }()
 
@@ -97,7 +98,7 @@ func TestANewChartKeepsValuesInTheirPlaces(t *testing.T) {
 		"json":           {file(`{"db":{"pw":"<A>","port":1},"mq":{"pw":"<B>"}}`), file(`{"api":{"pw":"<N>"},"mq":{"n":2,"pw":"<B>"},"db":{"pw":"<A>","port":3}}`), ""},
 		"url":            {secret("s", "url: pg://ann:<A>@db:1/x?token=<B>"), secret("s", "url: pg://ann:<A>@other:2/x?ssl=on&token=<B>"), ""},
 		"arguments":      {args("--db, <A>, --mq=<B>"), args("--api=<N>, --mq=<B>, -v, --db, <A>"), ""},
-		"new labels":     {file("ann:<A>", "bob:<B>"), file("ann = <A>", "bob = <B>"), "s/conf=s/conf"},
+		"new labels":     {file("ann:<A>", "bob:<B>"), file("[auth]", "bob = <B>", "ann = <A>"), "s/conf=s/conf"},
 		"into a url":     {secret("s", "password: <A>", "token: <B>"), secret("s", "salt: <N>", "token: <B>", "url: pg://u:<A>@db"), "s/url=s/password"},
 		"renamed object": {secret("db", "pw: <A>") + secret("mq", "pw: <B>"), secret("api-auth", "pw: <N>") + secret("mq-auth", "pw: <B>") + secret("db-auth", "pw: <A>"), "db-auth=db mq-auth=mq"},
 		"renamed key":    {secret("s", "password: <A>", "token: <B>"), secret("s", "salt: <N>", "api-token: <B>", "db-password: <A>"), "s/api-token=s/token s/db-password=s/password"},
@@ -176,4 +177,16 @@ func TestASettingBesideAValueDoesNotChangeIt(t *testing.T) {
 	r.equal(last(three), last(one))
 	r.equal(three["s/url"][3:] == one["s/url"][3:], false)
 	r.equal(fmt.Sprint(r.state.Replaced), "[s/url]")
+}
+
+func TestATextWithoutNamesIsNeverReadByPosition(t *testing.T) {
+	text := secret("s", "all: {{ range .Values.users }}"+random+",{{ end }}")
+	r, c, next := newRelease(t), chart(t, files{"s.yaml": text}), values{"users": []any{"bob", "zed"}}
+	one := r.helm(c, values{"users": []any{"ann", "bob"}})
+	options := generated.Options{Live: r.liveObjects, Differs: true}
+	r.equal(len(r.conflict(c, next, options).Added), 1)
+	options.Moves = []generated.Move{{To: keyOf("s/all"), From: keyOf("s/all")}}
+	r.changes("adoption", one, r.revision(c, values{"users": []any{"ann", "bob"}}, options))
+	two := r.upgrade(chart(t, files{"t.yaml": text}), values{"users": []any{"bob", "ann"}})
+	r.equal(two["s/all"], one["s/all"][17:]+one["s/all"][:17])
 }

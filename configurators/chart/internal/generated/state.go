@@ -131,9 +131,9 @@ type usage struct {
 	Volatile bool   `json:"volatile,omitempty"`
 	// Public is true for a draw in the name of an object.
 	Public bool `json:"public,omitempty"`
-	// Stale is true if the call asks for another length. Redrawn is true if it lands in a Secret that the chart has found.
-	Stale   bool `json:"stale,omitempty"`
-	Redrawn bool `json:"redrawn,omitempty"`
+	// Stale is true if the call asks for another length. LookedUp is true if only a lookup keeps the draw in its places.
+	Stale    bool `json:"stale,omitempty"`
+	LookedUp bool `json:"lookedUp,omitempty"`
 }
 
 // moved returns a usage with these places. It remembers a key that has left or has another content, but no line that has left a text.
@@ -158,6 +158,7 @@ func (p *pass) describe(survey *pass) {
 				}
 			}
 			c.usage = p.moved(before, places)
+			c.LookedUp = len(seen.places) == 0 && len(places) > 0
 			c.origin, c.Volatile, c.Public = seen.origin, seen.volatile(), seen.public()
 			c.Stale = seen.stale() && len(c.Value) != len(seen.Value) && len(places) > 0 && !c.Volatile
 			for _, h := range seen.holes {
@@ -189,6 +190,7 @@ func (r *run) remaining(final, matched *pass) (rest []draw) {
 		}
 		if final.shows(&d) {
 			d.usage = final.moved(d.usage, d.Places)
+			d.LookedUp = true
 			rest = append(rest, d)
 			continue
 		}
@@ -214,15 +216,10 @@ func (p *pass) result(pins []pin, others []draw, replaced []Key) (manifest.Manif
 		state.Replaced = union(state.Replaced, []string{key.String()})
 	}
 	for _, c := range p.calls {
-		isOutdated := c.Stale
-		if r.NewRevision && r.Found != nil && len(c.Places) > 0 {
-			// A chart that draws although it has found the Secret wants a new value, usually because of a switch.
-			c.Redrawn = c.Site.Kind.text() && !c.Volatile && c.traced() && isSecret(c.Places[0].Object) && r.Found(c.Places[0].Object)
-			isOutdated = isOutdated || c.Redrawn && c.origin != nil && !c.origin.Redrawn && !c.fresh && r.Chart == r.State.Chart
-		} else if c.origin != nil {
-			c.Redrawn = c.origin.Redrawn
-		}
-		if isOutdated && len(c.Places) > 0 && isSecret(c.Places[0].Object) {
+		// A chart that draws although it has found the Secret wants a new value, if it did not do so before or a switch is on.
+		isRedrawn := r.NewRevision && r.Chart == r.State.Chart && c.origin != nil && (c.origin.LookedUp || r.Rotates) &&
+			c.Site.Kind.text() && !c.LookedUp && !c.Volatile && !c.fresh && len(c.Places) > 0 && r.Found != nil && r.Found(c.Places[0].Object)
+		if (c.Stale || isRedrawn) && len(c.Places) > 0 && isSecret(c.Places[0].Object) {
 			state.Outdated = union(state.Outdated, []string{c.Places[0].key().String()})
 		}
 		state.Draws = append(state.Draws, c.draw)

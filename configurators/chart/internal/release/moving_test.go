@@ -9,7 +9,7 @@ import (
 	"configurator.dev/sdk/configuratortest"
 )
 
-const adoptAll = `{"rules": [{"match": {}, "onExisting": "Adopt"}]}`
+const adoptAll = `{"rules": [{"match": {"name": "a*"}, "onExisting": "Adopt"}]}`
 
 func TestObjectsWithoutHelmsMetadataKeepTheirValues(t *testing.T) {
 	for spec, notes := range map[configurator.JSON]string{`{}`: installed, `{"size": 2}`: installed} {
@@ -67,7 +67,7 @@ func TestAStalledUpgradeNamesTheWaysOut(t *testing.T) {
 		w.run(installed)
 		password := w.password()
 		w.publish(renamed)
-		message := w.fails("drops the value of a/password and generates one for a/secret")
+		message := w.fails("drops a value of a/password and generates one for a/secret")
 		w.equal(strings.Contains(message, annotation) && strings.Contains(message, item), true)
 		w.owner.Annotations[annotation] = item
 		w.run(second)
@@ -127,6 +127,17 @@ func TestAChartsWishForAnotherValueGivesAWarning(t *testing.T) {
 			w.equal(len(w.password()) == 32, name != "switch")
 		})
 	}
+}
+
+func TestAKeyWithoutALookupGivesNoWarning(t *testing.T) {
+	w := newWorld(t, files{"templates/secret.yaml": `{apiVersion: v1, kind: Secret, metadata: {name: a}, data: {other: "{{ uuidv4 | b64enc }}",
+  pin: "{{ randInt 100000 999999 | toString | b64enc }}", password: "{{ dig "data" "password" (uuidv4 | b64enc) (lookup "v1" "Secret" "team" "a") }}"}}`})
+	w.run(installed)
+	w.owner.Spec = `{"size": 2}`
+	w.run(second)
+	w.equal(len(w.owner.Status.Warnings), 0)
+	w.owner.Annotations[regenerateAnnotation] = "a/pin"
+	w.fails("cannot regenerate")
 }
 
 func TestDefinitionsThatDifferGiveAWarning(t *testing.T) {

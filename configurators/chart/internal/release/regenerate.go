@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -61,13 +62,28 @@ func explained(err error) error {
 			"or put the value into the spec; for a new value, add it to %s", changed, keepAnnotation, regenerateAnnotation)
 	}
 	added, dropped := names(conflict.Added), names(conflict.Dropped)
-	annotation := regenerateAnnotation
+	annotation, example := regenerateAnnotation, ""
 	if len(conflict.Mixed) > 0 {
 		// Regeneration would also replace the other values of such a key.
 		annotation = keepAnnotation
 	}
-	return fmt.Errorf("the chart drops the value of %s and generates one for %s, so the host writes nothing; to move a value, add NEW=OLD to the annotation %s, "+
-		"as in %s=%s; to generate the new ones, add them to %s", listed(dropped), listed(added), keepAnnotation, added[0], dropped[0], annotation)
+	if len(added) == 1 && len(dropped) == 1 && added[0] != dropped[0] {
+		example = ", as in " + added[0] + "=" + dropped[0]
+	}
+	return fmt.Errorf("the chart drops a value of %s and generates one for %s, so the host writes nothing; if it is the same secret, "+
+		"add NEW=OLD to the annotation %s%s; to generate only the new values, add NEW to %s", listed(dropped), listed(added), keepAnnotation, example, annotation)
+}
+
+var rotation = regexp.MustCompile(`(?i)rotat|regenerat|renew`)
+
+// hasRotationSwitch reports whether a value with such a name is true. It decides only about a warning.
+func hasRotationSwitch(values map[string]any) bool {
+	for name, value := range values {
+		if nested, _ := value.(map[string]any); value == true && rotation.MatchString(name) || hasRotationSwitch(nested) {
+			return true
+		}
+	}
+	return false
 }
 
 // provides reports whether the values or the chart spell out a text. The render reports a chart that does not load.

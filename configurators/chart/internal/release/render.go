@@ -76,6 +76,7 @@ func (r *run) produce(next record.Record, isNew bool, env *environment.Environme
 	rendered, seen, err := env.Render(renderer, func(pass environment.Pass) (rendered manifest.Manifest, err error) {
 		options := generated.Options{
 			State: next.Generated, Chart: r.chart.Digest, Now: r.now, NewRevision: isNew,
+			Differs: next.Event == set.Upgrade && len(next.Objects) == 0, Rotates: hasRotationSwitch(r.values.Merged),
 			SameValues: len(r.edits) == 0 && r.stored.Record.Digest == r.digestWith(next.Generated.Chart),
 			Renew:      isDue, Previous: next.Objects, Accepted: r.wishes.regenerated, Kept: r.wishes.kept, Moves: r.wishes.moves,
 			Found: func(id manifest.ID) bool {

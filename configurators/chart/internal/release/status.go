@@ -24,7 +24,7 @@ const (
 // maxRequeue keeps the wait for a certificate's expiry within the range of any timer.
 const maxRequeue = 20 * 24 * time.Hour
 
-const renewalRemedy = "the chart looks it up and the host lacks its issuer's key, so provide a new one in the values, or switch the chart's feature off and on"
+const renewalRemedy = "provide a new one in the values, or switch the chart's feature off and on"
 
 const providedWarning = "a Secret's tls.crt that the host did not issue has expired or is past two thirds of its life; " +
 	"provide a new one in the values, or switch the chart's feature off and on if Helm generated it"

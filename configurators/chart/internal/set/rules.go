@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -33,7 +34,7 @@ type Selector struct {
 	Group     *string `json:"group"`
 	Kind      string  `json:"kind"`
 	Namespace *string `json:"namespace"`
-	// Name may start with `*`, because most names start with that of the release.
+	// Name may have `*` for any characters.
 	Name string `json:"name"`
 }
 
@@ -84,10 +85,10 @@ func checkOption[T any](field, value string, options map[string]T) error {
 }
 
 func (s Selector) matches(id manifest.ID) bool {
-	suffix, isPattern := strings.CutPrefix(s.Name, "*")
+	fits, _ := path.Match(s.Name, id.Name) // An invalid pattern is an ordinary name.
 	return (s.Group == nil || *s.Group == id.Group) && (s.Kind == "" || s.Kind == id.Kind) &&
 		(s.Namespace == nil || *s.Namespace == id.Namespace) &&
-		(s.Name == "" || s.Name == id.Name || isPattern && strings.HasSuffix(id.Name, suffix))
+		(s.Name == "" || s.Name == id.Name || fits)
 }
 
 // OnExisting returns the option that the rules give an object.
