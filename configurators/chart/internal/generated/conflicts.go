@@ -63,8 +63,11 @@ func (v *review) check() error {
 			}
 		}
 		// A loop may well lose one item and gain another.
-		isForItems := slices.ContainsFunc(f.holes, func(h *hole) bool { return slices.ContainsFunc(h.calls, (*call).isForItem) })
-		isExchanged := isAdded && slices.ContainsFunc(lost, func(at place) bool { return at.fieldID == f.fieldID })
+		isExchanged := slices.ContainsFunc(f.holes, func(h *hole) bool {
+			return len(h.places) > 0 && v.isNew(h.calls[0]) && (!h.calls[0].isForItem() && isChanged || slices.ContainsFunc(lost, func(at place) bool {
+				return at.fieldID == f.fieldID && (!h.calls[0].isForItem() || h.calls[0].isNameless() || at.Word == h.places[0].Word)
+			}))
+		})
 		isUnseen := slices.ContainsFunc(f.holes, func(h *hole) bool { return slices.ContainsFunc(h.calls, v.isUnseen) })
 		switch {
 		case slices.Contains(v.Accepted, key):
@@ -78,7 +81,7 @@ func (v *review) check() error {
 			if slices.ContainsFunc(f.holes, func(h *hole) bool { return !slices.ContainsFunc(h.calls, v.isUnseen) }) {
 				conflict.Mixed = union(conflict.Mixed, []Key{key})
 			}
-		case !isForItems && (isExchanged || isChanged && isAdded) || isAdded && v.endsLookup(f):
+		case isExchanged || isAdded && v.endsLookup(f):
 			v.replaced = union(v.replaced, []Key{key})
 		}
 	}

@@ -10,7 +10,7 @@ import (
 // item identifies the element of a list or a map for which a loop draws. A number is a position, and identifies nothing.
 type item struct {
 	name string
-	// texts has the strings of an element without a name.
+	// texts has its further names, or all strings of an element without a name.
 	texts []string
 }
 
@@ -20,10 +20,20 @@ func itemOf(element any) (i item) {
 		return item{name: text}
 	}
 	fields, _ := element.(map[string]any)
-	for _, key := range []string{"name", "username", "user", "login", "email", "id", "key"} {
-		if text, _ := fields[key].(string); isText(text) {
-			return item{name: text}
+	for _, key := range []string{"username", "user", "login", "name", "owner"} {
+		if text, _ := fields[key].(string); isText(text) && i.name == "" && key != "owner" {
+			i.name = text
+		} else if isText(text) && i.name != "" {
+			i.texts = append(i.texts, text)
 		}
+	}
+	for _, key := range []string{"email", "id", "key"} {
+		if text, _ := fields[key].(string); isText(text) && i.name == "" {
+			i.name = text
+		}
+	}
+	if i.name != "" {
+		return i
 	}
 	for _, key := range slices.Sorted(maps.Keys(fields)) {
 		if text, _ := fields[key].(string); isText(text) {
@@ -36,6 +46,17 @@ func itemOf(element any) (i item) {
 // isForItem reports whether a call draws for an element that has an identity.
 func (c *call) isForItem() bool {
 	return slices.ContainsFunc(c.items, func(i item) bool { return i.name != "" || len(i.texts) > 0 })
+}
+
+func (c *call) isNameless() bool {
+	return slices.ContainsFunc(c.items, func(i item) bool { return i.name == "" && len(i.texts) > 0 })
+}
+
+// servesAnotherItem reports whether a call lands in a key that had its value for another item, as when keys have numbers.
+func (c *call) servesAnotherItem() bool {
+	return c.origin != nil && c.isForItem() && slices.ContainsFunc(c.places, func(now place) bool {
+		return slices.ContainsFunc(c.origin.Places, func(old place) bool { return old.same(now) && old.Word != "" && old.Word != now.Word })
+	})
 }
 
 // items returns an iterator that a range with this number of variables treats like the collection, and that notes each element.

@@ -69,12 +69,33 @@ func (r *run) match(survey, guess *pass) {
 		return r.Chart == r.State.Chart && c.Site == d.Site && c.Site.Statement != "" && len(c.items) == 0 && d.Layout != "" &&
 			from.fieldID == to.fieldID && from.Label == to.Label && from.wording == wording{}
 	}))
-	pair(unused(func(_ *call, _ *draw, to, from place) bool {
-		return r.moves(to.fieldID, from.fieldID) && to.Word == from.Word
-	}))
-	pair(unused(func(c *call, _ *draw, to, from place) bool {
-		return r.moves(to.fieldID, from.fieldID) && (!c.isForItem() || from.whole())
-	}))
+	// A move takes values in their order, but only if there are as many places as values.
+	for _, belongs := range []func(*call, *draw) bool{
+		unused(func(_ *call, _ *draw, to, from place) bool {
+			return r.moves(to.fieldID, from.fieldID) && to.Word == from.Word
+		}),
+		unused(func(c *call, _ *draw, to, from place) bool {
+			return r.moves(to.fieldID, from.fieldID) && (!c.isForItem() || from.whole())
+		}),
+	} {
+		pair(func(c *call, d *draw) bool {
+			if !belongs(c, d) {
+				return false
+			}
+			balance := 0
+			for _, other := range survey.calls {
+				if other.origin == nil && other.Site.Kind == c.Site.Kind && belongs(other, d) {
+					balance++
+				}
+			}
+			for i, other := range r.State.Draws {
+				if other.Site.Kind == c.Site.Kind && belongs(c, &r.State.Draws[i]) {
+					balance--
+				}
+			}
+			return balance == 0
+		})
+	}
 	pair(func(c *call, d *draw) bool {
 		if _, isTaken := served[d]; isTaken || len(c.places) > 0 {
 			return !isTaken && d.returnsTo(c)

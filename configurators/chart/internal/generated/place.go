@@ -19,7 +19,7 @@ type place struct {
 	// whole text if that has the line twice.
 	Shared bool   `json:"shared,omitempty"`
 	Line   string `json:"line,omitempty"`
-	// Word is the item, or else the word without punctuation. It pairs the values of two texts if a person moves them.
+	// Word is the item, or else the bare word or key. It decides only about warnings, and about the moves that a person asks for.
 	Word string `json:"word,omitempty"`
 	wording
 }
@@ -50,7 +50,7 @@ var (
 )
 
 // separators has the characters before which a label cannot start, for a regular expression.
-const separators = `\s,;&?{\[` + opening
+const separators = `\s,;&?<{\[` + opening
 
 func wordBefore(text string) string {
 	text = text[max(strings.LastIndex(text, masked)+1, len(text)-512):]
@@ -100,7 +100,7 @@ func (l label) text(items []item) string {
 	names := ""
 	for _, i := range items {
 		if i.name != "" || !slices.ContainsFunc(i.texts, func(own string) bool { return strings.Contains(text, own) }) {
-			names += cmp.Or(i.name, strings.Join(i.texts, ",")) + "\n"
+			names += strings.Join(append([]string{i.name}, i.texts...), ",") + "\n"
 		}
 	}
 	if text = strings.TrimLeft(names, "\n") + text; text == "" {
@@ -109,12 +109,18 @@ func (l label) text(items []item) string {
 	return digest(text)
 }
 
-// essence returns the item of a call, or else the bare word.
-func (l label) essence(c *call) string {
-	if c.isForItem() {
-		return label{}.text(c.items)
+// essence returns the first names of a call's items, or else a word without its punctuation.
+func essence(c *call, word string) string {
+	if !c.isForItem() {
+		return digest(punctuation.ReplaceAllString(word, ""))
 	}
-	return label{word: punctuation.ReplaceAllString(l.word, "")}.text(nil)
+	var names []any
+	for _, i := range c.items {
+		if name := cmp.Or(i.name, strings.Join(i.texts, ",")); name != "" {
+			names = append(names, name)
+		}
+	}
+	return digest(names...)
 }
 
 // placesIn returns the place of each of the ordered holes, for each of its calls.
@@ -126,9 +132,9 @@ func placesIn(f *field) (all [][]place) {
 		l := labelAt(text, offsets[i])
 		var places []place
 		for _, c := range h.calls {
-			at := place{fieldID: f.fieldID, Line: digest(l.line)}
+			at := place{fieldID: f.fieldID, Line: digest(l.line), Word: essence(c, f.key().Name)}
 			if !isWhole || itemIndex.MatchString(f.Path) {
-				at.Label, at.Word = l.text(c.items), l.essence(c)
+				at.Label, at.Word = l.text(c.items), essence(c, l.word)
 			}
 			if c.isForItem() {
 				at.Path = itemIndex.ReplaceAllString(f.Path, "/#")

@@ -100,6 +100,7 @@ func TestANewChartKeepsValuesInTheirPlaces(t *testing.T) {
 		"arguments":      {args("--db, <A>, --mq=<B>"), args("--api=<N>, --mq=<B>, -v, --db, <A>"), ""},
 		"new labels":     {file("ann:<A>", "bob:<B>"), file("[auth]", "bob = <B>", "ann = <A>"), "s/conf=s/conf"},
 		"into a url":     {secret("s", "password: <A>", "token: <B>"), secret("s", "salt: <N>", "token: <B>", "url: pg://u:<A>@db"), "s/url=s/password"},
+		"into keys":      {file("ann:<A>", "bob:<B>"), secret("s", "bob: <B>", "ann: <A>"), "s/bob=s/conf s/ann=s/conf"},
 		"renamed object": {secret("db", "pw: <A>") + secret("mq", "pw: <B>"), secret("api-auth", "pw: <N>") + secret("mq-auth", "pw: <B>") + secret("db-auth", "pw: <A>"), "db-auth=db mq-auth=mq"},
 		"renamed key":    {secret("s", "password: <A>", "token: <B>"), secret("s", "salt: <N>", "api-token: <B>", "db-password: <A>"), "s/api-token=s/token s/db-password=s/password"},
 	} {
@@ -189,4 +190,34 @@ func TestATextWithoutNamesIsNeverReadByPosition(t *testing.T) {
 	r.changes("adoption", one, r.revision(c, values{"users": []any{"ann", "bob"}}, options))
 	two := r.upgrade(chart(t, files{"t.yaml": text}), values{"users": []any{"bob", "ann"}})
 	r.equal(two["s/all"], one["s/all"][17:]+one["s/all"][:17])
+}
+
+func TestEachDoubtAboutAnItemIsReported(t *testing.T) {
+	users := func(all ...any) values { return values{"users": all} }
+	for text, c := range map[string]struct {
+		after              values
+		replaced, outdated string
+	}{
+		"conf: {{ .name }} {{ .owner }} PASSWORD DRAW": {values{"name": "app", "owner": "eve", "role": "r"}, "[s/conf]", "[]"},
+		"conf: {{ .name }} {{ .role }} DRAW":           {values{"name": "app", "owner": "ann", "role": "w"}, "[s/conf]", "[]"},
+		"conf: {{ .name }}:DRAW":                       {values{"name": "new", "owner": "ann", "role": "r"}, "[]", "[]"},
+		"conf{{ $i }}: DRAW":                           {values{"name": "new", "owner": "ann", "role": "r"}, "[]", "[s/conf0]"},
+	} {
+		r := newRelease(t)
+		app := chart(t, files{"s.yaml": secret("s", "{{ range $i, $_ := .Values.users }}"+strings.Replace(text, "DRAW", random, 1)+"{{ end }}")})
+		one := fmt.Sprint(r.upgrade(app, users(values{"name": "app", "owner": "ann", "role": "r"})))
+		two := fmt.Sprint(r.upgrade(app, users(c.after)))
+		r.equal(one[len(one)-17:] == two[len(two)-17:], c.outdated != "[]")
+		r.equal(fmt.Sprint(r.state.Replaced, r.state.Outdated), c.replaced+" "+c.outdated)
+	}
+}
+
+func TestAnAmbiguousMoveStillStalls(t *testing.T) {
+	version := func(users ...string) files {
+		return files{"s.yaml": secret("s", "conf: |", "  - password: "+random+"\n      user: "+strings.Join(users, "\n    - password: "+random+"\n      user: "))}
+	}
+	r := newRelease(t)
+	r.upgrade(chart(t, version("admin")), nil)
+	moves := []generated.Move{{To: keyOf("s/conf"), From: keyOf("s/conf")}}
+	r.equal(r.conflict(chart(t, version("guest", "admin")), nil, generated.Options{State: r.state, Moves: moves}) != nil, true)
 }

@@ -131,7 +131,7 @@ type usage struct {
 	Volatile bool   `json:"volatile,omitempty"`
 	// Public is true for a draw in the name of an object.
 	Public bool `json:"public,omitempty"`
-	// Stale is true if the call asks for another length. LookedUp is true if only a lookup keeps the draw in its places.
+	// Stale is true if the call asks for another length, or serves another item. LookedUp is true if only a lookup keeps the draw in its places.
 	Stale    bool `json:"stale,omitempty"`
 	LookedUp bool `json:"lookedUp,omitempty"`
 }
@@ -160,7 +160,7 @@ func (p *pass) describe(survey *pass) {
 			c.usage = p.moved(before, places)
 			c.LookedUp = len(seen.places) == 0 && len(places) > 0
 			c.origin, c.Volatile, c.Public = seen.origin, seen.volatile(), seen.public()
-			c.Stale = seen.stale() && len(c.Value) != len(seen.Value) && len(places) > 0 && !c.Volatile
+			c.Stale = (seen.stale() && len(c.Value) != len(seen.Value) || seen.servesAnotherItem() && c.Site.Kind.text() && !c.fresh) && len(places) > 0 && !c.Volatile
 			for _, h := range seen.holes {
 				if f := p.counterpart(h.field); f != nil && h.probed && !h.checksum() {
 					c.Probed = union(c.Probed, []fieldID{f.fieldID})

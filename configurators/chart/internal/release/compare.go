@@ -130,8 +130,9 @@ func keysOf(a, b map[string]any) []string {
 }
 
 // listed joins the first few items.
-func listed(items []string) string {
-	const limit = 6
+func listed(items []string) string { return listedUpTo(6, items) }
+
+func listedUpTo(limit int, items []string) string {
 	if len(items) > limit {
 		return fmt.Sprintf("%s and %d more", strings.Join(items[:limit], ", "), len(items)-limit)
 	}

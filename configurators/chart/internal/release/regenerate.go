@@ -57,7 +57,7 @@ func explained(err error) error {
 		}
 		return all
 	}
-	if changed := listed(names(conflict.Changed)); changed != "" {
+	if changed := listedUpTo(16, names(conflict.Changed)); changed != "" {
 		return fmt.Errorf("the generated value of %s would change, so the host writes nothing; to keep it, add that to the annotation %s, "+
 			"or put the value into the spec; for a new value, add it to %s", changed, keepAnnotation, regenerateAnnotation)
 	}
@@ -71,7 +71,8 @@ func explained(err error) error {
 		example = ", as in " + added[0] + "=" + dropped[0]
 	}
 	return fmt.Errorf("the chart drops a value of %s and generates one for %s, so the host writes nothing; if it is the same secret, "+
-		"add NEW=OLD to the annotation %s%s; to generate only the new values, add NEW to %s", listed(dropped), listed(added), keepAnnotation, example, annotation)
+		"add NEW=OLD to the annotation %s%s, which needs one old value for each new one; to generate only the new values, add NEW to %s",
+		listed(dropped), listedUpTo(16, added), keepAnnotation, example, annotation)
 }
 
 var rotation = regexp.MustCompile(`(?i)rotat|regenerat|renew`)

@@ -92,7 +92,7 @@ func replacedWarning(next record.Record) string {
 }
 
 func outdatedWarning(next record.Record) string {
-	return fmt.Sprintf("the chart asks for another value in %s, and the host keeps the old one; to replace it, add that to the annotation %s",
+	return fmt.Sprintf("the chart asks for another value in %s, or uses that key for another item, and the host keeps the old one; to replace it, add that to the annotation %s",
 		listed(next.Generated.Outdated), regenerateAnnotation)
 }
 
