@@ -51,8 +51,8 @@ type Options struct {
 	Live func([]manifest.ID) ([]manifest.Object, error)
 	// Skips reports whether an object is never applied, so that it has no values to recover. It may be nil.
 	Skips func(manifest.Object) bool
-	// Unchanged is true if Helm rendered the live objects from the same chart and values.
-	Unchanged bool
+	// Unchanged is true if the live objects seem to come from the same chart and values. Verified is true if Helm's record says so.
+	Unchanged, Verified bool
 	// Differs is true if the live objects are known to come from another chart or other values.
 	Differs bool
 	// Rotates is true if the values have a switch that asks the chart for new secrets.

@@ -139,7 +139,9 @@ func (l *live) recover(survey *pass, given map[site]draw) {
 		texts := align(f, other.text)
 		for _, h := range f.holes {
 			for _, c := range h.calls {
-				l.found[c] = l.found[c] || texts[h] != ""
+				// A hash counts only for a value that appears nowhere else.
+				isValue := h.plain == c || len(h.places) > 0 && !slices.ContainsFunc(c.holes, func(other *hole) bool { return other.plain == c })
+				l.found[c] = l.found[c] || isValue && texts[h] != ""
 			}
 			into := values
 			if h.plain == nil {

@@ -90,7 +90,7 @@ func (l *live) pinHoles(final *pass, selected func(*hole) bool) (pins []pin) {
 				// Somebody has edited the checksum.
 			case text != "" && len(own) >= minTraceable && (secret || h.checksum()):
 				pins = append(pins, pin{Field: f.fieldID, Own: own, Live: text, Everywhere: secret && h.plain == nil})
-			case whole || text == "" && final.run.Unchanged && strings.Count(f.text, "\n") == strings.Count(other.text, "\n"):
+			case whole || text == "" && final.run.Verified && strings.Count(f.text, "\n") == strings.Count(other.text, "\n"):
 				pins = append(pins, pin{Field: f.fieldID, Own: f.text, Live: other.text, Whole: true})
 			case text != "":
 				pins = append(pins, pin{Field: f.fieldID, Own: before + own, Live: before + text})

@@ -101,7 +101,7 @@ func (r *release) upgrade(c *archive.Chart, v values) fields {
 
 func (r *release) adopt(c *archive.Chart, v values, unchanged bool) fields {
 	r.Helper()
-	return r.revision(c, v, generated.Options{Unchanged: unchanged, Live: r.liveObjects})
+	return r.revision(c, v, generated.Options{Unchanged: unchanged, Verified: unchanged, Live: r.liveObjects})
 }
 
 func (r *release) liveObjects(ids []manifest.ID) ([]manifest.Object, error) {

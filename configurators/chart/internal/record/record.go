@@ -35,6 +35,8 @@ type Record struct {
 	Definitions Definitions   `json:"definitions,omitzero"`
 	// Renewed is the time of the last render that found a certificate due.
 	Renewed time.Time `json:"renewed,omitzero"`
+	// Regenerated has the Secrets in which a person has replaced a value.
+	Regenerated []manifest.ID `json:"regenerated,omitempty"`
 	// Adoption is the message of the Event that follows when the set has all its objects.
 	Adoption string `json:"adoption,omitempty"`
 
@@ -57,8 +59,8 @@ type Chart struct {
 
 // Definitions is the result of comparing crds/ with the cluster.
 type Definitions struct {
-	// Chart is the digest of the compared chart.
-	Chart string `json:"chart"`
+	// Inputs is a digest of the chart and the generations that were compared.
+	Inputs string `json:"inputs"`
 	// Different has the generation of each CustomResourceDefinition that differs, by its name.
 	Different map[string]int64 `json:"different,omitempty"`
 }

@@ -47,6 +47,14 @@ func (r *run) haveDefinitionsChanged(stored record.Definitions) (bool, error) {
 	}), err
 }
 
+func inputsOfComparison(chart string, heads map[string]configurator.JSON) string {
+	generations := map[string]int64{}
+	for name, head := range heads {
+		generations[name] = head.At("metadata", "generation").Int()
+	}
+	return digestOf(chart, generations)
+}
+
 // differentDefinitions returns the generation of each live definition that has other versions or fields than its file.
 func differentDefinitions(crds []render.CRD, found map[string]configurator.JSON) (different map[string]int64, err error) {
 	for _, crd := range crds {

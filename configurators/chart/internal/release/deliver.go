@@ -83,9 +83,9 @@ func (r *run) hold(shown status, obstacle obstacle) error {
 }
 
 func (r *run) setInput(next record.Record) set.Input {
-	var renewed []manifest.ID
+	renewed := next.Regenerated
 	if !next.Renewed.IsZero() {
-		renewed = next.Generated.Certified()
+		renewed = slices.Concat(renewed, next.Generated.Certified())
 	}
 	return set.Input{
 		Renewed: renewed, Name: r.owner.Name, Namespace: r.owner.Namespace, Objects: next.Objects, Event: next.Event, Revision: next.Revision,

@@ -29,6 +29,39 @@ func TestObjectsWithoutHelmsMetadataKeepTheirValues(t *testing.T) {
 	}
 }
 
+func TestOtherUsersThanInTheLiveSecretStallAnAdoption(t *testing.T) {
+	for live, line := range (files{"ann:AAAAAAAAAA\nbob:BBBBBBBBBB\n": `{{ . }}:{{ randAlphaNum 10 }}\n`, "AAAAAAAAAA,": `{{ randAlphaNum 10 }},`}) {
+		w := newWorld(t, files{
+			"templates/secret.yaml": `{apiVersion: v1, kind: Secret, metadata: {name: a}, stringData: {users: "{{ range list "bob" "carl" }}` + line + `{{ end }}"}}`,
+			"templates/web.yaml": `{apiVersion: apps/v1, kind: Deployment, metadata: {name: a},
+  spec: {template: {metadata: {annotations: {sum: "{{ include "shop/templates/secret.yaml" . | sha256sum }}"}}}}}`,
+		})
+		w.put(tree{"kind": "Secret", "metadata": tree{"name": "a"}, "data": tree{"users": []byte(live)}})
+		w.put(tree{"kind": "Deployment", "metadata": tree{"name": "a"}, "spec": tree{"template": tree{"metadata": tree{"annotations": tree{"sum": strings.Repeat("ab", 32)}}}}})
+		w.fake.Input.Context.Parameters = adoptAll
+		w.fails("generates one for a/users")
+		w.owner.Annotations[keepAnnotation] = "a/users"
+		w.run(installed)
+		users := w.objects["Secret a"].Text("stringData", "users")
+		w.equal(strings.Contains(users, "AAAA"), false)
+		w.equal(strings.Contains(users, "bob:BBBBBBBBBB\ncarl:"), strings.Contains(live, "bob"))
+	}
+}
+
+func TestARegeneratedValueReachesItsSecretOrIsRefused(t *testing.T) {
+	w := newWorld(t, files{"templates/hook.yaml": `{apiVersion: v1, kind: Secret, metadata: {name: h, annotations: {helm.sh/hook: pre-install}}, stringData: {p: "{{ uuidv4 }}"}}`})
+	w.run(installed)
+	w.owner.Annotations[regenerateAnnotation] = "h/p"
+	for _, entry := range w.run(second).Desired.Entries {
+		w.equal(entry.OnExisting == configurator.OnExistingCreateOnly, false)
+	}
+	w.owner.Annotations[regenerateAnnotation] = "a/password"
+	for _, option := range []configurator.JSON{`"onExisting": "CreateOnly"`, `"ignoredPaths": [".data"]`} {
+		w.fake.Input.Context.Parameters = `{"rules": [{"match": {"name": "a"}, ` + option + `}]}`
+		w.fails("a rule keeps the host from writing it")
+	}
+}
+
 func TestOnlyTheOwnerMayBeTheControllerOfAnAdoptedObject(t *testing.T) {
 	w := newWorld(t, nil)
 	w.run(installed)
@@ -155,6 +188,10 @@ func TestDefinitionsThatDifferGiveAWarning(t *testing.T) {
 	install(2, tree{"size": tree{"type": "integer"}})
 	w.run(installed)
 	w.equal(len(w.owner.Status.Warnings), 0)
+	install(3, nil)
+	w.owner.Spec = `{"size": 2}`
+	w.run(second)
+	w.equal(w.warns("helm show crds"), true)
 }
 
 func TestABinaryValueArrivesAndItsChangeCounts(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"configurator.dev/chart/internal/generated"
 	"configurator.dev/chart/internal/manifest"
 	"configurator.dev/chart/internal/record"
+	"configurator.dev/chart/internal/set"
 	v2 "helm.sh/helm/v4/pkg/chart/v2"
 )
 
@@ -102,15 +103,20 @@ func spellsOut(chart *v2.Chart, text string) bool {
 	return strings.Contains(fmt.Sprint(chart.Values), text) || slices.ContainsFunc(chart.Dependencies(), func(sub *v2.Chart) bool { return spellsOut(sub, text) })
 }
 
-// checkRegenerated refuses a revision in which one of the keys has no new value.
-func (r *run) checkRegenerated(keys []generated.Key, previous, next record.Record) error {
+// checkRegenerated refuses a revision in which one of the keys has no new value, and notes their Secrets.
+func (r *run) checkRegenerated(keys []generated.Key, previous record.Record, next *record.Record) error {
 	for _, key := range keys {
 		id := manifest.ID{Kind: "Secret", Namespace: r.owner.Namespace, Name: key.Object}
 		value := func(of record.Record) string { return secretData(indexOf(of.Objects)[id])[key.Name] }
-		isNew := next.Generated.Fills(key) && value(previous) != value(next)
+		isNew := next.Generated.Fills(key) && value(previous) != value(*next)
 		if !isNew && !next.Generated.Settles(key) {
 			return fmt.Errorf("cannot regenerate the key %q of the %s, because it has no random text that the host can replace; "+
 				"correct or remove this SECRET/KEY in the annotation %s", key.Name, id, regenerateAnnotation)
+		} else if isNew && value(previous) != "" && (r.live.reuses(id) || set.Ignores(r.parameters.rules, id, key.Name)) {
+			return fmt.Errorf("cannot regenerate the key %q of the %s, because a rule keeps the host from writing it; "+
+				"change the rule, or remove this SECRET/KEY from the annotation %s", key.Name, id, regenerateAnnotation)
+		} else if !slices.Contains(next.Regenerated, id) {
+			next.Regenerated = append(slices.Clip(next.Regenerated), id)
 		}
 	}
 	return nil

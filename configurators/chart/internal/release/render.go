@@ -39,13 +39,22 @@ func (r *run) render(next record.Record, isNew bool) (record.Record, error) {
 	if err != nil {
 		return next, err
 	}
-	shared := next.Shared
 	next.Shared, next.Defined = sharedOf(renderer)
 	if _, err := r.absentShared(next.Shared); err != nil {
 		return next, err
 	}
 	var definitions map[string]configurator.JSON
-	mustCompare = mustCompare || len(shared)+len(next.Shared) > 0 && (next.Definitions.Chart != r.chart.Digest || !slices.Equal(shared, next.Shared))
+	if env.Changed() && len(next.Shared) > 0 {
+		// The comparison is slow, so it needs a change on one side.
+		heads, err := r.readDefinitions(next.Shared, kubernetes.MetadataOnly(), kubernetes.Live(), kubernetes.Follow())
+		if err != nil {
+			return next, err
+		}
+		inputs := inputsOfComparison(r.chart.Digest, heads)
+		mustCompare, next.Definitions.Inputs = mustCompare || inputs != next.Definitions.Inputs, inputs
+	} else if env.Changed() {
+		next.Definitions = record.Definitions{}
+	}
 	if mustCompare {
 		if definitions, err = r.readDefinitions(next.Shared, kubernetes.Live(), kubernetes.Follow()); err != nil {
 			return next, err
@@ -56,9 +65,8 @@ func (r *run) render(next record.Record, isNew bool) (record.Record, error) {
 			return next, explained(err)
 		}
 	}
-	// The comparison is slow, so it follows the last read of a render.
+	// A further round of reads would repeat this.
 	if mustCompare {
-		next.Definitions.Chart = r.chart.Digest
 		if next.Definitions.Different, err = differentDefinitions(r.crds, definitions); err == nil {
 			_, err = r.haveDefinitionsChanged(next.Definitions)
 		}
@@ -76,7 +84,7 @@ func (r *run) produce(next record.Record, isNew bool, env *environment.Environme
 	rendered, seen, err := env.Render(renderer, func(pass environment.Pass) (rendered manifest.Manifest, err error) {
 		options := generated.Options{
 			State: next.Generated, Chart: r.chart.Digest, Now: r.now, NewRevision: isNew,
-			Differs: next.Event == set.Upgrade && len(next.Objects) == 0, Rotates: hasRotationSwitch(r.values.Merged),
+			Verified: r.applied != nil, Differs: next.Event == set.Upgrade && len(next.Objects) == 0, Rotates: hasRotationSwitch(r.values.Merged),
 			SameValues: len(r.edits) == 0 && r.stored.Record.Digest == r.digestWith(next.Generated.Chart),
 			Renew:      isDue, Previous: next.Objects, Accepted: r.wishes.regenerated, Kept: r.wishes.kept, Moves: r.wishes.moves,
 			Found: func(id manifest.ID) bool {

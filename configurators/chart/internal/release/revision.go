@@ -115,7 +115,8 @@ func (r *run) revise(previous record.Record, event set.Event, number int) (recor
 		// Without a record, each regeneration counts as done.
 		return next, err
 	}
-	return next, r.checkRegenerated(r.wishes.regenerated, previous, next)
+	err = r.checkRegenerated(r.wishes.regenerated, previous, &next)
+	return next, err
 }
 
 // begin adopts Helm's release, installs the chart, or rebuilds a lost record.

@@ -101,6 +101,14 @@ func OnExisting(rules []Rule, id manifest.ID) (option configurator.OnExisting) {
 	return option
 }
 
+// Ignores reports whether the rules leave a key of a Secret to others.
+func Ignores(rules []Rule, id manifest.ID, key string) bool {
+	paths := []string{".data", ".data." + key, `.data["` + key + `"]`, ".data['" + key + "']"}
+	return slices.ContainsFunc(rules, func(rule Rule) bool {
+		return rule.Match != nil && rule.Match.matches(id) && slices.ContainsFunc(rule.IgnoredPaths, func(path string) bool { return slices.Contains(paths, path) })
+	})
+}
+
 // apply sets the options. Only its annotations decide when a transient hook is created, done and deleted.
 func (r Rule) apply(entry *configurator.DesiredEntry, isTransient bool) {
 	entry.Timeout = cmp.Or(time.Duration(r.TimeoutSeconds)*time.Second, entry.Timeout)

@@ -41,7 +41,7 @@ type Input struct {
 	Adopt bool
 	// Overwritten is true if Helm has written the members since the last build.
 	Overwritten bool
-	// Renewed has the objects with a certificate, once the release has renewed one. A hook among them stays current.
+	// Renewed has the objects in which the release has renewed a certificate or regenerated a value. A hook among them stays current.
 	Renewed []manifest.ID
 	Rules   []Rule
 	// SkipHooks lists events, names of objects, and ends of the paths of templates.
