@@ -127,7 +127,7 @@ async fn objects_without_the_metadata_of_helm_move_in_and_a_person_controls_them
     assert_eq!(left, "secret/argo\npersistentvolumeclaim/argo\n");
 
     scene.apply("slow", &json!({"delay": 500}));
-    until_message(&scene, "slow", "post-install hook Job shop/slow-seed").await?;
+    until_message(&scene, "slow", "post-install hook Job.batch shop/slow-seed").await?;
     scene.stop("TERM")
 }
 
