@@ -62,12 +62,6 @@ func (v *review) check() error {
 				dropped = union(dropped, []Key{at.key()})
 			}
 		}
-		// A loop may well lose one item and gain another.
-		isExchanged := slices.ContainsFunc(f.holes, func(h *hole) bool {
-			return len(h.places) > 0 && v.isNew(h.calls[0]) && (!h.calls[0].isForItem() && isChanged || slices.ContainsFunc(lost, func(at place) bool {
-				return at.fieldID == f.fieldID && (!h.calls[0].isForItem() || h.calls[0].isNameless() || at.Word == h.places[0].Word)
-			}))
-		})
 		isUnseen := slices.ContainsFunc(f.holes, func(h *hole) bool { return slices.ContainsFunc(h.calls, v.isUnseen) })
 		switch {
 		case slices.Contains(v.Accepted, key):
@@ -81,7 +75,7 @@ func (v *review) check() error {
 			if slices.ContainsFunc(f.holes, func(h *hole) bool { return !slices.ContainsFunc(h.calls, v.isUnseen) }) {
 				conflict.Mixed = union(conflict.Mixed, []Key{key})
 			}
-		case isExchanged || isAdded && v.endsLookup(f):
+		case v.exchanges(f, isChanged, lost) || isAdded && v.endsLookup(f):
 			v.replaced = union(v.replaced, []Key{key})
 		}
 	}
@@ -92,6 +86,15 @@ func (v *review) check() error {
 		return &conflict
 	}
 	return nil
+}
+
+// exchanges reports whether a new value takes the line of an old one. A loop may well lose one item and gain another.
+func (v *review) exchanges(f *field, isChanged bool, lost []place) bool {
+	return slices.ContainsFunc(f.holes, func(h *hole) bool {
+		return len(h.places) > 0 && v.isNew(h.calls[0]) && (!h.calls[0].isForItem() && isChanged || slices.ContainsFunc(lost, func(at place) bool {
+			return at.fieldID == f.fieldID && (!h.calls[0].isForItem() || h.calls[0].isNameless() || at.Word == h.places[0].Word)
+		}))
+	})
 }
 
 // overwritten returns the keys in which the chart now has a text of its own instead of a generated one.

@@ -26,6 +26,18 @@ import (
 // maxFinalPasses bounds the repetitions of the final pass. Each one generates another level of issuers.
 const maxFinalPasses = 6
 
+// Origin tells whether the live objects come from the chart and the values of the render.
+type Origin int
+
+// The origins, from the least to the most agreement.
+const (
+	Different Origin = iota - 1
+	Unknown
+	// Alike objects seem to agree, and Helm's record says so of Verified ones.
+	Alike
+	Verified
+)
+
 // Options are the inputs of [Render], which changes none of them.
 type Options struct {
 	// State is the result of the previous render, if any.
@@ -50,11 +62,8 @@ type Options struct {
 	// stands for the release's objects of that kind. Live may be nil.
 	Live func([]manifest.ID) ([]manifest.Object, error)
 	// Skips reports whether an object is never applied, so that it has no values to recover. It may be nil.
-	Skips func(manifest.Object) bool
-	// Unchanged is true if the live objects seem to come from the same chart and values. Verified is true if Helm's record says so.
-	Unchanged, Verified bool
-	// Differs is true if the live objects are known to come from another chart or other values.
-	Differs bool
+	Skips  func(manifest.Object) bool
+	Origin Origin
 	// Rotates is true if the values have a switch that asks the chart for new secrets.
 	Rotates bool
 }

@@ -44,7 +44,7 @@ func (r *run) readLive(survey *pass) (_ *live, err error) {
 	}
 	for _, f := range survey.secretsFirst() {
 		// Nothing but their order shows whose values such a text has, and the items may have changed.
-		if other := l.field(f.fieldID); other != nil && r.Differs && !l.moved[f.fieldID] && len(f.holes) > 1 && slices.ContainsFunc(f.holes, (*hole).lacksItsName) {
+		if other := l.field(f.fieldID); other != nil && r.Origin == Different && !l.moved[f.fieldID] && len(f.holes) > 1 && slices.ContainsFunc(f.holes, (*hole).lacksItsName) {
 			other.text = "\n" + masked
 		}
 	}

@@ -4,12 +4,19 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"configurator.dev/chart/internal/manifest"
 )
 
 // Key names a key of a Secret or a ConfigMap, or a field of another object, as in an annotation.
 type Key struct{ Object, Name string }
 
 func (k Key) String() string { return k.Object + "/" + k.Name }
+
+// Secret returns the Secret that the key names in a namespace.
+func (k Key) Secret(namespace string) manifest.ID {
+	return manifest.ID{Kind: "Secret", Namespace: namespace, Name: k.Object}
+}
 
 func (f fieldID) key() Key {
 	name, _, _ := strings.Cut(path.Base(strings.TrimSuffix(f.Path, "/value")), "#")

@@ -46,7 +46,7 @@ func (l *live) pins(final, survey *pass) (pins []pin, err error) {
 	}
 	same = same && !slices.ContainsFunc(l.fields(), func(f *field) bool { return f.inData() && survey.field(f.fieldID) == nil })
 	return append(pins, l.pinHoles(final, func(h *hole) bool {
-		if !follows(h) || !same && !final.run.Unchanged {
+		if !follows(h) || !same && final.run.Origin < Alike {
 			return false
 		} else if len(h.calls) > 0 {
 			return !slices.ContainsFunc(h.calls, func(c *call) bool { return l.replaced[c.Site] })
@@ -56,7 +56,7 @@ func (l *live) pins(final, survey *pass) (pins []pin, err error) {
 		return slices.ContainsFunc(unchanged, func(f *field) bool {
 			line, _, _ := strings.Cut(strings.TrimSpace(unstructured.Replace(f.text)), "\n")
 			covered := line != "" && strings.Contains(input, line) || len(f.holes) > 0 && strings.Contains(h.sum, " "+path.Base(f.Path)+":")
-			return covered && (isSecret(f.Object) || final.run.Unchanged)
+			return covered && (isSecret(f.Object) || final.run.Origin >= Alike)
 		})
 	})...), nil
 }
@@ -90,7 +90,7 @@ func (l *live) pinHoles(final *pass, selected func(*hole) bool) (pins []pin) {
 				// Somebody has edited the checksum.
 			case text != "" && len(own) >= minTraceable && (secret || h.checksum()):
 				pins = append(pins, pin{Field: f.fieldID, Own: own, Live: text, Everywhere: secret && h.plain == nil})
-			case whole || text == "" && final.run.Verified && strings.Count(f.text, "\n") == strings.Count(other.text, "\n"):
+			case whole || text == "" && final.run.Origin == Verified && strings.Count(f.text, "\n") == strings.Count(other.text, "\n"):
 				pins = append(pins, pin{Field: f.fieldID, Own: f.text, Live: other.text, Whole: true})
 			case text != "":
 				pins = append(pins, pin{Field: f.fieldID, Own: before + own, Live: before + text})

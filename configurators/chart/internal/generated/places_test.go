@@ -184,7 +184,7 @@ func TestATextWithoutNamesIsNeverReadByPosition(t *testing.T) {
 	text := secret("s", "all: {{ range .Values.users }}"+random+",{{ end }}")
 	r, c, next := newRelease(t), chart(t, files{"s.yaml": text}), values{"users": []any{"bob", "zed"}}
 	one := r.helm(c, values{"users": []any{"ann", "bob"}})
-	options := generated.Options{Live: r.liveObjects, Differs: true}
+	options := generated.Options{Live: r.liveObjects, Origin: generated.Different}
 	r.equal(len(r.conflict(c, next, options).Added), 1)
 	options.Moves = []generated.Move{{To: keyOf("s/all"), From: keyOf("s/all")}}
 	r.changes("adoption", one, r.revision(c, values{"users": []any{"ann", "bob"}}, options))

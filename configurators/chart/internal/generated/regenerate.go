@@ -9,18 +9,28 @@ import (
 	"configurator.dev/chart/internal/manifest"
 )
 
-func (d *draw) isIn(key Key, places []place) bool {
-	return d.Site.Kind.text() && slices.ContainsFunc(places, func(at place) bool { return isSecret(at.Object) && at.key() == key })
+// isIn reports whether a random text is in a key of a Secret at one of these places.
+func (d *draw) isIn(secret manifest.ID, key string, places []place) bool {
+	return d.Site.Kind.text() && slices.ContainsFunc(places, func(at place) bool { return at.fieldID == fieldID{secret, "/data/" + key} })
 }
 
 // Fills reports whether a random text lands in a key of a Secret.
-func (s State) Fills(key Key) bool {
-	return slices.ContainsFunc(s.Draws, func(d draw) bool { return d.isIn(key, d.Places) })
+func (s State) Fills(secret manifest.ID, key string) bool {
+	return slices.ContainsFunc(s.Draws, func(d draw) bool { return d.isIn(secret, key, d.Places) })
 }
 
 // Knows reports whether a key of a Secret has or had a random text.
-func (s State) Knows(key Key) bool {
-	return s.Fills(key) || slices.ContainsFunc(s.Draws, func(d draw) bool { return d.isIn(key, d.Former) })
+func (s State) Knows(secret manifest.ID, key string) bool {
+	return s.Fills(secret, key) || slices.ContainsFunc(s.Draws, func(d draw) bool { return d.isIn(secret, key, d.Former) })
+}
+
+// Has reports whether a key has a generated value, or one that a person has kept. A key without a name stands for its whole object.
+func (s State) Has(key Key) bool {
+	isNamed := func(id fieldID) bool { return id.key() == key || key == Key{Object: id.Object.Name} }
+	return slices.ContainsFunc(s.Pins, func(p pin) bool { return isNamed(p.Field) }) ||
+		slices.ContainsFunc(s.Draws, func(d draw) bool {
+			return slices.ContainsFunc(d.Places, func(at place) bool { return isNamed(at.fieldID) })
+		})
 }
 
 // Settles reports whether the render has given a key new values, or kept the old ones, at the request of a person.
@@ -34,13 +44,13 @@ func (s State) Unasked() []string {
 	return s.Secrets()
 }
 
-// Regenerated returns a state with new random texts for these keys. They also replace the old ones where a lookup brings those back, but
-// never a text that the user or the chart provides.
-func (s State) Regenerated(keys []Key, isProvided func(string) bool) State {
+// Regenerated returns a state with new random texts for these keys of Secrets in a namespace. They also replace the old ones where a
+// lookup brings those back, but never a text that the user or the chart provides.
+func (s State) Regenerated(namespace string, keys []Key, isProvided func(string) bool) State {
 	s.Draws = slices.Clone(s.Draws)
 	for i := range s.Draws {
 		d := &s.Draws[i]
-		if old := cmp.Or(d.Pinned, d.Value); slices.ContainsFunc(keys, func(key Key) bool { return d.isIn(key, d.Places) }) {
+		if old := cmp.Or(d.Pinned, d.Value); slices.ContainsFunc(keys, func(key Key) bool { return d.isIn(key.Secret(namespace), key.Name, d.Places) }) {
 			if d.Pinned != "" {
 				d.Pinned = similarText(old, d.Site.Kind)
 			} else {
@@ -65,7 +75,7 @@ func (s State) Edited(secret manifest.ID, key, text string) State {
 		}
 		s.Draws[i].Places, s.Draws[i].Former = slices.DeleteFunc(slices.Clone(d.Places), isRevoked), slices.DeleteFunc(slices.Clone(d.Former), isRevoked)
 	}
-	if !s.Fills(id.key()) {
+	if !s.Fills(secret, key) {
 		s.Draws = append(s.Draws, password(id, opening+expand(text)+closing))
 	}
 	return s

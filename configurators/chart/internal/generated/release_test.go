@@ -101,7 +101,11 @@ func (r *release) upgrade(c *archive.Chart, v values) fields {
 
 func (r *release) adopt(c *archive.Chart, v values, unchanged bool) fields {
 	r.Helper()
-	return r.revision(c, v, generated.Options{Unchanged: unchanged, Verified: unchanged, Live: r.liveObjects})
+	options := generated.Options{Live: r.liveObjects}
+	if unchanged {
+		options.Origin = generated.Verified
+	}
+	return r.revision(c, v, options)
 }
 
 func (r *release) liveObjects(ids []manifest.ID) ([]manifest.Object, error) {

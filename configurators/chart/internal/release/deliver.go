@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"configurator.dev/chart/internal/generated"
 	"configurator.dev/chart/internal/manifest"
 	"configurator.dev/chart/internal/record"
 	"configurator.dev/chart/internal/set"
@@ -18,6 +19,10 @@ func (r *run) deliver(next record.Record) error {
 		return err
 	}
 	if err := r.checkOwnership(next.Objects, built); err != nil {
+		return err
+	}
+	frozen, err := r.readFrozen(next)
+	if err != nil {
 		return err
 	}
 	next.Progress = built.Progress
@@ -50,7 +55,9 @@ func (r *run) deliver(next record.Record) error {
 	if err := r.createShared(next.Shared); err != nil {
 		return err
 	}
-	times := []time.Time{next.Generated.Expiry, next.Generated.Renewal, renewalOf(next), next.Generated.ProvidedRenewal}
+	// The record keeps its own expiry, and the status shows that of the live objects.
+	next.Generated.Expiry = generated.Earlier(next.Generated.Expiry, frozen.expiry)
+	times := []time.Time{frozen.renewal, next.Generated.Expiry, next.Generated.Renewal, renewalOf(next), next.Generated.ProvidedRenewal}
 	if wait > 0 {
 		times = append(times, r.now.Add(wait-time.Second))
 	}
@@ -58,8 +65,11 @@ func (r *run) deliver(next record.Record) error {
 		r.output.End(configurator.Again{After: min(slices.MinFunc(ahead, time.Time.Compare).Sub(r.now), maxRequeue) + time.Second})
 	}
 	shown := statusOf(r.owner, next, r.live.kinds, r.now)
+	if len(frozen.overdue) > 0 {
+		shown.Warnings = append(shown.Warnings, frozen.warning())
+	}
 	reasons := map[string]string{
-		dueWarning: "CertificateDue", providedWarning: "CertificateDue",
+		frozen.warning(): "CertificateDue", dueWarning: "CertificateDue", providedWarning: "CertificateDue",
 		replacedWarning(next): "GeneratedValueReplaced", outdatedWarning(next): "GeneratedValueKept", definitionsWarning(next): "DefinitionsDiffer",
 	}
 	for _, warning := range shown.Warnings {
@@ -85,7 +95,7 @@ func (r *run) hold(shown status, obstacle obstacle) error {
 func (r *run) setInput(next record.Record) set.Input {
 	renewed := next.Regenerated
 	if !next.Renewed.IsZero() {
-		renewed = slices.Concat(renewed, next.Generated.Certified())
+		renewed = slices.Concat(renewed, next.Generated.Certified(func(manifest.ID, string) bool { return true }))
 	}
 	return set.Input{
 		Renewed: renewed, Name: r.owner.Name, Namespace: r.owner.Namespace, Objects: next.Objects, Event: next.Event, Revision: next.Revision,

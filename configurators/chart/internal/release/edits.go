@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"configurator.dev/chart/internal/generated"
 	"configurator.dev/chart/internal/manifest"
 	"configurator.dev/chart/internal/record"
 )
@@ -19,9 +18,7 @@ type edit struct {
 // readEdits compares the live Secrets with the record. A text that the revision found at its start only awaits the set's write.
 func (r *run) readEdits(stored record.Record) (edits []edit, err error) {
 	found := stored.Environment.OwnSecrets()
-	knows := func(id manifest.ID, key string) bool {
-		return stored.Generated.Knows(generated.Key{Object: id.Name, Name: key})
-	}
+	knows := stored.Generated.Knows
 	secrets := slices.DeleteFunc(slices.Clone(stored.Objects), func(object manifest.Object) bool {
 		_, isLookedUp := found[object.ID]
 		return !isLookedUp || !slices.ContainsFunc(slices.Collect(maps.Keys(secretData(object))), func(key string) bool { return knows(object.ID, key) })

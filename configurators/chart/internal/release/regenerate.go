@@ -106,18 +106,36 @@ func spellsOut(chart *v2.Chart, text string) bool {
 // checkRegenerated refuses a revision in which one of the keys has no new value, and notes their Secrets.
 func (r *run) checkRegenerated(keys []generated.Key, previous record.Record, next *record.Record) error {
 	for _, key := range keys {
-		id := manifest.ID{Kind: "Secret", Namespace: r.owner.Namespace, Name: key.Object}
+		id := key.Secret(r.owner.Namespace)
 		value := func(of record.Record) string { return secretData(indexOf(of.Objects)[id])[key.Name] }
-		isNew := next.Generated.Fills(key) && value(previous) != value(*next)
+		isNew := next.Generated.Fills(id, key.Name) && value(previous) != value(*next)
 		if !isNew && !next.Generated.Settles(key) {
 			return fmt.Errorf("cannot regenerate the key %q of the %s, because it has no random text that the host can replace; "+
 				"correct or remove this SECRET/KEY in the annotation %s", key.Name, id, regenerateAnnotation)
-		} else if isNew && value(previous) != "" && (r.live.reuses(id) || set.Ignores(r.parameters.rules, id, key.Name)) {
+		} else if isNew && value(previous) != "" && r.isFrozen(id, key.Name) {
 			return fmt.Errorf("cannot regenerate the key %q of the %s, because a rule keeps the host from writing it; "+
 				"change the rule, or remove this SECRET/KEY from the annotation %s", key.Name, id, regenerateAnnotation)
 		} else if !slices.Contains(next.Regenerated, id) {
 			next.Regenerated = append(slices.Clip(next.Regenerated), id)
 		}
+	}
+	return nil
+}
+
+// isFrozen reports whether a rule keeps the host from writing a key of an existing object.
+func (r *run) isFrozen(id manifest.ID, key string) bool {
+	return r.live.reuses(id) || set.Ignores(r.parameters.rules, id, key)
+}
+
+// checkKept refuses an item that names no generated value. It would start a revision, and count as done.
+func (w wishes) checkKept(next generated.State) error {
+	keys := slices.Clone(w.kept)
+	for _, move := range w.moves {
+		keys = append(keys, move.To)
+	}
+	if i := slices.IndexFunc(keys, func(key generated.Key) bool { return !next.Has(key) }); i >= 0 {
+		return fmt.Errorf("cannot keep a value in %.300q, because the chart generates none there; correct or remove this item in the annotation %s",
+			strings.TrimSuffix(keys[i].String(), "/"), keepAnnotation)
 	}
 	return nil
 }

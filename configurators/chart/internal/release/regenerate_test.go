@@ -3,6 +3,9 @@ package release
 import (
 	"strings"
 	"testing"
+
+	configurator "configurator.dev/sdk"
+	"configurator.dev/sdk/configuratortest"
 )
 
 func TestTheAnnotationRegeneratesOneKeyOnce(t *testing.T) {
@@ -65,4 +68,33 @@ func TestRegenerationLeavesProvidedValues(t *testing.T) {
 	w.equal(w.prune(2) == provided, false)
 	w.owner.Spec = `{"pin": "hunter22hunter22"}`
 	w.equal(w.prune(3), provided)
+}
+
+func TestRegenerationLeavesANamesakeInAnotherNamespace(t *testing.T) {
+	w := newWorld(t, files{"templates/far.yaml": `{apiVersion: v1, kind: Secret, metadata: {name: a, namespace: far}, stringData: {password: "{{ uuidv4 }}"}}`})
+	w.fake.Input.Context.Parameters, w.refusesSets = `{"namespaces": ["far"]}`, true
+	passwords := func(notes string) files {
+		found := files{}
+		for _, entry := range w.run(notes).Desired.Entries {
+			object := configuratortest.JSON(entry.Content.(configurator.KubernetesContent).Object)
+			found[object.At("metadata", "namespace").Text()] += object.At("stringData", "password").Text() + object.At("data", "password").Text()
+		}
+		return found
+	}
+	before := passwords(installed)
+	w.owner.Annotations[regenerateAnnotation] = "a/password"
+	after := passwords(installed)
+	w.equal(after["far"], before["far"])
+	w.equal(len(after["far"]) == 36 && after["team"] != before["team"], true)
+}
+
+func TestAMistypedItemToKeepIsRefused(t *testing.T) {
+	w := newWorld(t, nil)
+	w.run(installed)
+	for _, item := range []string{"a/pasword", "b/password", "b=a", "a/typo=a/password"} {
+		w.owner.Annotations[keepAnnotation] = item
+		w.fails("cannot keep")
+	}
+	w.owner.Annotations[keepAnnotation] = "a/password"
+	w.run(second)
 }

@@ -84,7 +84,7 @@ func (r *run) produce(next record.Record, isNew bool, env *environment.Environme
 	rendered, seen, err := env.Render(renderer, func(pass environment.Pass) (rendered manifest.Manifest, err error) {
 		options := generated.Options{
 			State: next.Generated, Chart: r.chart.Digest, Now: r.now, NewRevision: isNew,
-			Verified: r.applied != nil, Differs: next.Event == set.Upgrade && len(next.Objects) == 0, Rotates: hasRotationSwitch(r.values.Merged),
+			Origin: r.originOf(next, isNew), Rotates: hasRotationSwitch(r.values.Merged),
 			SameValues: len(r.edits) == 0 && r.stored.Record.Digest == r.digestWith(next.Generated.Chart),
 			Renew:      isDue, Previous: next.Objects, Accepted: r.wishes.regenerated, Kept: r.wishes.kept, Moves: r.wishes.moves,
 			Found: func(id manifest.ID) bool {
@@ -93,7 +93,7 @@ func (r *run) produce(next record.Record, isNew bool, env *environment.Environme
 				}
 				return found[id].Content != nil
 			},
-			Live: r.recoverable(next), Skips: r.setInput(next).Skips, Unchanged: isNew && next.Event == set.Takeover,
+			Live: r.recoverable(next), Skips: r.setInput(next).Skips,
 		}
 		keeper := retainer{
 			owner: r.owner, live: r.live, env: env, previous: edited(withoutHooks(next.Objects), r.edits), trial: new(passwordGuard).around(pass), options: options,
@@ -102,7 +102,7 @@ func (r *run) produce(next record.Record, isNew bool, env *environment.Environme
 			rendered, drawn, err = generated.Render(r.readingAhead(next, keeper.around(guard.around(pass))), options)
 		}
 		draw()
-		if created := r.createdIn(next.Revision, keeper.retained); err == nil && options.Unchanged && len(created) > 0 {
+		if created := r.createdIn(next.Revision, keeper.retained); err == nil && options.Origin >= generated.Alike && len(created) > 0 {
 			// A takeover repeats a render that did not find these yet, and checksums depend on that.
 			env.Hide(created)
 			draw()
@@ -125,13 +125,25 @@ func (r *run) produce(next record.Record, isNew bool, env *environment.Environme
 		r.output.Event(configurator.EventNormal, "EditAccepted", fmt.Sprintf("the release now uses the edited key %.253s of the %s", e.key, e.secret))
 	}
 	if isDue {
-		if next.Renewed = r.now; drawn.Renewal.After(next.Generated.Renewal) {
+		if next.Renewed = r.now; drawn.Renewal.After(next.Generated.Renewal) && len(drawn.Certified(r.isFrozen)) == 0 {
 			r.output.Event(configurator.EventNormal, "CertificateRenewed", "the host has renewed the certificates that were past two thirds of their life")
 		}
 	}
 	next.Objects, next.Notes, next.Generated, next.Environment = rendered.Objects, r.redactor.Notes(rendered.Notes), drawn, seen
 	next.Secrets = hiddenByHost(next, r.owner, slices.Concat(drawn.Secrets(), r.values.Secrets))
 	return next, err
+}
+
+func (r *run) originOf(next record.Record, isNew bool) generated.Origin {
+	switch {
+	case r.applied != nil:
+		return generated.Verified
+	case isNew && next.Event == set.Takeover:
+		return generated.Alike
+	case next.Event == set.Upgrade && len(next.Objects) == 0:
+		return generated.Different
+	}
+	return generated.Unknown
 }
 
 // createdIn selects the retained objects that a revision had rendered before its takeover.

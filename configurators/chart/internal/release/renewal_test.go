@@ -50,3 +50,28 @@ func TestCertificatesRenewWithoutARevision(t *testing.T) {
 		})
 	}
 }
+
+func TestTheStatusShowsTheCertificateThatARuleKeeps(t *testing.T) {
+	for _, option := range []configurator.JSON{`"onExisting": "CreateOnly"`, `"ignoredPaths": [".data.crt"]`} {
+		w := newWorld(t, files{"templates/tls.yaml": `{apiVersion: v1, kind: Secret, metadata: {name: tls},
+  data: {crt: "{{ (genCAWithKey "ca" 2 (genPrivateKey "ecdsa")).Cert | b64enc }}"}}`})
+		w.fake.Input.Context.Parameters = `{"rules": [{"match": {"name": "tls"}, ` + option + `}]}`
+		start := time.Now()
+		at := func(hours time.Duration) *configurator.Output {
+			w.fake.Input.Context.Now = configurator.Timestamp(start.Add(hours * time.Hour).UTC().Format(time.RFC3339))
+			return w.run(installed)
+		}
+		at(0)
+		first := w.objects["Secret tls"]
+		output := at(33)
+		w.equal(hasEvent(output, "CertificateRenewed"), false)
+		w.equal(w.warns("a rule keeps the host from renewing the certificate in Secret team/tls"), true)
+		w.equal(w.owner.Status.CertificatesExpire.Sub(start).Round(time.Hour), 48*time.Hour)
+		w.objects["Secret tls"] = first
+		at(49)
+		w.equal(w.owner.Status.condition(gate).Reason, reasonExpired)
+		// Somebody has replaced the certificate.
+		at(50)
+		w.equal(len(w.owner.Status.Warnings)+len(w.owner.Status.Conditions), 0)
+	}
+}

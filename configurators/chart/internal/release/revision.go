@@ -1,6 +1,7 @@
 package release
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -109,13 +110,13 @@ func (r *run) revise(previous record.Record, event set.Event, number int) (recor
 	next.Event, next.Revision, next.Digest, next.Helm.Uninstalled = event, number, r.digest(), false
 	next.Chart = record.Chart{Name: r.chart.Name, Version: r.chart.Version, AppVersion: r.chart.AppVersion}
 	r.wishes = r.owner.wishesSince(previous)
-	next.Generated = previous.Generated.Regenerated(r.wishes.regenerated, r.provides)
+	next.Generated = previous.Generated.Regenerated(r.owner.Namespace, r.wishes.regenerated, r.provides)
 	next, err := r.render(next, true)
 	if err != nil || previous.Revision == 0 {
 		// Without a record, each regeneration counts as done.
 		return next, err
 	}
-	err = r.checkRegenerated(r.wishes.regenerated, previous, &next)
+	err = errors.Join(r.checkRegenerated(r.wishes.regenerated, previous, &next), r.wishes.checkKept(next.Generated))
 	return next, err
 }
 

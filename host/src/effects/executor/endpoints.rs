@@ -41,8 +41,7 @@ impl Executor {
             }
             self.declarative.pacer().admit(operation, sender).await
         };
-        self.unless_in_the_way(waiting, sending.responses, sending.permit)
-            .await
+        Self::unless_in_the_way(waiting, sending.responses, sending.permit).await
     }
 
     /// Fails if a request of the plan would have to wait long, or if its login fails and would end the run. A leaf with `once` checks this
@@ -105,7 +104,6 @@ impl Executor {
 
     /// Ends a wait that holds up the handover of a shard, or keeps the reserve of memory that all Configurators share.
     pub(crate) async fn unless_in_the_way<T>(
-        &self,
         waiting: impl Future<Output = Result<T, Fault>>,
         responses: &RunResponses,
         permit: Option<&Permit>,

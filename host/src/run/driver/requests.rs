@@ -13,7 +13,7 @@ use tokio::sync::oneshot;
 use super::Driver;
 use crate::effects::call_mode::CallMode;
 use crate::effects::executor::{
-    GraphPlan, IdempotencyKeys, PlanOutcome, ReadyConditions, SendContext,
+    Executor, GraphPlan, IdempotencyKeys, PlanOutcome, ReadyConditions, SendContext,
 };
 use crate::effects::idempotency::KeyedPlan;
 use crate::effects::slow_servers::{SLOW, Turns};
@@ -104,7 +104,7 @@ impl Driver {
         let (executor, run) = (&self.context.executor, &self.run);
         let mut turns = Turns::default();
         if let Some(busy) = executor.slow_servers().busy_for(plan) {
-            let waiting = executor.unless_in_the_way(
+            let waiting = Executor::unless_in_the_way(
                 executor.await_turns(busy, run),
                 &self.responses,
                 self.permit.as_deref(),
