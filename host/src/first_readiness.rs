@@ -33,6 +33,8 @@ pub(crate) struct FirstReadiness {
 struct Pending {
     awaited: String,
     statuses: BTreeMap<ObjectRef, watch::Receiver<Vec<HostStatus>>>,
+    /// The Configurators of which this host runs no generation, although no rule forbids them.
+    stopped: BTreeSet<ObjectRef>,
 }
 
 impl Pending {
@@ -49,11 +51,12 @@ impl FirstReadiness {
         // An embedded API has no other replica to call.
         let webhooks = webhooks.filter(|webhooks| webhooks.registration().is_some());
         if let Some(shards) = &shards {
-            shards.stand_aside(webhooks.is_some());
+            shards.stand_aside(true);
         }
         let pending = (shards.is_some() || webhooks.is_some()).then(|| Pending {
             awaited: "the Configurators and their modules".to_owned(),
             statuses: BTreeMap::new(),
+            stopped: BTreeSet::new(),
         });
         Arc::new(Self {
             shards,
@@ -71,6 +74,16 @@ impl FirstReadiness {
     pub(crate) fn follow(&self, key: &ObjectRef, hosts: &watch::Receiver<Vec<HostStatus>>) {
         if let Some(pending) = &mut *self.pending.lock() {
             pending.statuses.insert(key.clone(), hosts.clone());
+            pending.stopped.insert(key.clone());
+        }
+    }
+
+    /// Records whether this host should run a Configurator, and does not.
+    pub(crate) fn set_stopped(&self, key: impl FnOnce() -> ObjectRef, is_stopped: bool) {
+        match &mut *self.pending.lock() {
+            Some(pending) if is_stopped => _ = pending.stopped.insert(key()),
+            Some(pending) => _ = pending.stopped.remove(&key()),
+            None => {}
         }
     }
 
@@ -100,6 +113,7 @@ impl FirstReadiness {
         }
         *self.pending.lock() = None;
         metrics.problem(HostProblem::WebhooksNotLoaded, false);
+        metrics.problem(HostProblem::ConfiguratorsNotLoaded, false);
         if let Some(shards) = &self.shards {
             shards.mark_started();
         }
@@ -142,15 +156,28 @@ impl FirstReadiness {
             // This host could not run the objects of that Configurator.
             shards.stand_aside(matches!(
                 (lack, wait),
-                (Lack::Webhooks(_), Wait::WhileServed(_))
+                (
+                    Lack::Webhooks(_) | Lack::Configurator(_),
+                    Wait::WhileServed(_)
+                )
             ));
         }
-        metrics.problem(HostProblem::WebhooksNotLoaded, lack != Lack::Leases);
+        metrics.problem(
+            HostProblem::WebhooksNotLoaded,
+            matches!(lack, Lack::Webhooks(_)),
+        );
+        metrics.problem(
+            HostProblem::ConfiguratorsNotLoaded,
+            matches!(lack, Lack::Configurator(_)),
+        );
         let lack = match (lack, leases.and_then(|leases| leases.error)) {
             (Lack::Leases, Some((_, error))) => format!("Leases: {error}"),
             (Lack::Leases, None) => "the first renewal of its Lease".to_owned(),
             (Lack::Webhooks(key), _) => {
                 format!("the webhooks of {key}, which this host cannot load (see its log)")
+            }
+            (Lack::Configurator(key), _) => {
+                format!("{key}, which another host runs and this one has not loaded (see its log)")
             }
         };
         pending.awaited = match wait {
@@ -189,6 +216,11 @@ impl FirstReadiness {
             run_by: others(&declared.key(), |host| host.is_listed),
             key: declared.key(),
         });
+        let stopped = pending.stopped.iter().map(|key| Unloaded {
+            key: key.clone(),
+            has_run: false,
+            run_by: others(key, |host| host.is_listed),
+        });
         let is_answered = !pending.has_roll_call();
         Facts {
             lacks_leases: leases.is_some_and(|leases| !leases.is_renewed || leases.error.is_some()),
@@ -201,6 +233,7 @@ impl FirstReadiness {
                 .flat_map(|key| others(key, |host| host.shards > 0))
                 .collect(),
             unloaded: unloaded.collect(),
+            stopped: stopped.collect(),
             waited,
         }
     }

@@ -71,6 +71,8 @@ pub(crate) struct HostStores {
     pub(crate) secret_store: Arc<dyn SecretStore>,
     pub(crate) secret_generator: Arc<dyn SecretGenerator>,
     pub(crate) partitions: Arc<PartitionGate>,
+    /// Lets one Configurator at a time change the list of stored modules.
+    pub(crate) module_turn: Arc<tokio::sync::Mutex<()>>,
     /// The key that seals machine states with a checksum.
     pub(crate) state_key: Arc<HostKey>,
     /// The reason and the message, while a restart would lose that key.

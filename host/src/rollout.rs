@@ -4,9 +4,11 @@
 pub(crate) mod admitted;
 pub mod canary;
 pub(crate) mod hold;
+pub(crate) mod last_good;
 pub(crate) mod pinned_modules;
 pub(crate) mod source_code;
 
+use std::collections::BTreeMap;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
@@ -24,6 +26,8 @@ pub struct Rollout {
     modules: RwLock<Modules>,
     /// The finished runs of the canary.
     canary_runs: Mutex<RunCounts>,
+    /// The objects whose run on the canary waits for the promotion, by uid. Each has a member that the host must recreate.
+    awaiting_promotion: Mutex<BTreeMap<String, String>>,
 }
 
 // These traits are part of the released API. Each locked value is valid after every single assignment, so a panic cannot corrupt it.
@@ -55,6 +59,7 @@ impl Rollout {
                 rolled_back,
             }),
             canary_runs: Mutex::default(),
+            awaiting_promotion: Mutex::default(),
         }
     }
 
@@ -145,6 +150,23 @@ impl Rollout {
     fn update(&self, change: impl FnOnce(&mut Modules)) {
         change(&mut self.modules.write());
         *self.runs() = RunCounts::default();
+        self.awaiting_promotion.lock().clear();
+    }
+
+    /// Records the member for whose recreation the run of an object waits, or that there is none.
+    pub(crate) fn record_recreation(&self, module: &RunModule, uid: &str, member: Option<String>) {
+        let member = member.filter(|_| self.is_canary(module));
+        let mut all = self.awaiting_promotion.lock();
+        match member {
+            Some(member) => all.insert(uid.to_owned(), member),
+            None => all.remove(uid),
+        };
+    }
+
+    /// Returns the number of objects that wait for the promotion, and the member of one.
+    pub(crate) fn awaiting_promotion(&self) -> Option<(usize, String)> {
+        let all = self.awaiting_promotion.lock();
+        Some((all.len(), all.values().next()?.clone()))
     }
 
     /// Counts a finished run if it used the canary.

@@ -15,6 +15,7 @@ mod inspections;
 mod leaving;
 mod leftovers;
 mod listing;
+mod long_calls;
 mod machines;
 mod objects;
 mod predecessors;
@@ -158,6 +159,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         holds: holds::Holds::default(),
         predecessors: predecessors::Predecessors::default(),
         remains: remains::Remains::default(),
+        long_calls: long_calls::LongCalls::default(),
         reporting: Reporting::new(reports),
         drifts: drifts(&parts),
         parts,
@@ -214,6 +216,7 @@ struct Worker {
     predecessors: predecessors::Predecessors,
     remains: remains::Remains,
     reporting: Reporting,
+    long_calls: long_calls::LongCalls,
     /// Yields the owners of store members that another client changed, if the Configurator has sets.
     drifts: Option<BoxStream<'static, ObjectRef>>,
 }
@@ -277,6 +280,7 @@ impl Worker {
         self.tick_commands(now);
         self.tick_listing(now);
         self.tick_remains(now);
+        self.tick_long_calls(now);
         self.tick_report(now);
     }
 

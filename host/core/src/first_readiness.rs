@@ -19,16 +19,18 @@ pub struct Facts {
     pub reported_peers: BTreeSet<String>,
     /// The Configurators with webhooks that this replica has failed to load.
     pub unloaded: Vec<Unloaded>,
+    /// The Configurators of which this replica runs no generation, although no rule forbids them.
+    pub stopped: Vec<Unloaded>,
     /// The time since the first decision, or since the last [`Wait::WhileServed`].
     pub waited: Duration,
 }
 
-/// A Configurator with webhooks that a replica has failed to load.
+/// A Configurator that a replica has not loaded.
 #[derive(Debug, Clone)]
 pub struct Unloaded {
     /// The Configurator.
     pub key: ObjectRef,
-    /// True if some host has ever run it.
+    /// True if some host has ever served its webhooks.
     pub has_run: bool,
     /// The hosts that report that they run any generation of it.
     pub run_by: BTreeSet<String>,
@@ -41,6 +43,8 @@ pub enum Lack<'a> {
     Leases,
     /// The webhooks of a Configurator.
     Webhooks(&'a ObjectRef),
+    /// Any generation of a Configurator.
+    Configurator(&'a ObjectRef),
 }
 
 /// The length of a wait.
@@ -57,15 +61,22 @@ pub enum Wait<'a> {
 pub fn decide(facts: &Facts) -> Option<(Lack<'_>, Wait<'_>)> {
     let peers = facts.peers.as_ref().unwrap_or(&facts.reported_peers);
     let leases = facts.lacks_leases.then(|| (Lack::Leases, peers.first()));
-    let webhooks = facts.unloaded.iter().filter_map(|unloaded| {
+    let webhooks = facts
+        .unloaded
+        .iter()
+        .map(|unloaded| (Lack::Webhooks(&unloaded.key), unloaded));
+    let stopped = facts
+        .stopped
+        .iter()
+        .map(|unloaded| (Lack::Configurator(&unloaded.key), unloaded));
+    let configurators = webhooks.chain(stopped).filter_map(|(lack, unloaded)| {
         let peer = peers.intersection(&unloaded.run_by).next();
         // A tenant can break its own module in ways that look like an outage.
         let may_block = unloaded.key.namespace.is_empty();
-        (unloaded.has_run || peer.is_some())
-            .then(|| (Lack::Webhooks(&unloaded.key), peer.filter(|_| may_block)))
+        (unloaded.has_run || peer.is_some()).then(|| (lack, peer.filter(|_| may_block)))
     });
-    // Webhooks come first, because a replica takes no Lease while they block it.
-    match webhooks
+    // Configurators come first, because a replica takes no Lease while they block it.
+    match configurators
         .chain(leases)
         .min_by_key(|(_, peer)| peer.is_none())?
     {
@@ -136,7 +147,13 @@ mod tests {
                 unloaded: unloaded.collect(),
                 ..Facts::default()
             };
-            assert_eq!(outcome(facts), expected, "{configurators:?}");
+            assert_eq!(outcome(facts.clone()), expected, "{configurators:?}");
+            let stopped = Facts {
+                stopped: facts.unloaded,
+                unloaded: Vec::new(),
+                ..facts
+            };
+            assert_eq!(outcome(stopped), expected, "{configurators:?}");
         }
     }
 }

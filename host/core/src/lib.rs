@@ -41,6 +41,8 @@ pub mod first_readiness;
 pub mod glob;
 pub mod graph;
 pub mod kubernetes_call;
+#[doc(hidden)]
+pub mod last_good;
 pub mod layers;
 #[doc(hidden)]
 pub mod lifecycle;

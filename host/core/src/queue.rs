@@ -32,6 +32,7 @@ use wait_queues::{Running, WaitQueues};
 
 mod batches;
 mod canary;
+mod cancellation;
 mod cause;
 mod counts;
 mod health;

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_background::fair_queue::{FairQueue, Turn};
+use configurator_background::owners::Owner;
 use configurator_core::handler::CallLimits;
 
 use crate::long_calls::{CallKind, LongCalls};
@@ -33,6 +34,8 @@ pub struct CallQueue {
 pub struct QueuedCall<'q> {
     queue: &'q CallQueue,
     limits: CallLimits,
+    /// The owner of the call's long turns.
+    long_owner: Owner,
     /// The expected CPU time, if the call needs a long turn.
     expected: Option<Duration>,
     short: Option<Turn>,
@@ -65,6 +68,7 @@ impl CallQueue {
         QueuedCall {
             queue: self,
             limits: *limits,
+            long_owner: owner_of(limits),
             expected: expected.or(is_large.then_some(self.tick)),
             short: None,
             long: None,
@@ -85,6 +89,18 @@ impl CallQueue {
 }
 
 impl QueuedCall<'_> {
+    /// Lets the call's long turns alternate with those of its owner's other namespaces.
+    pub(crate) const fn in_namespace(mut self, namespace: u64) -> Self {
+        self.long_owner.id ^= namespace as u128;
+        self
+    }
+
+    /// Releases the turn. The call needs a long one next.
+    pub(crate) fn give_way(&mut self) {
+        drop(self.take_held());
+        self.expected = self.expected.or(Some(self.queue.tick));
+    }
+
     /// Waits for a turn: a long one if the call is expected to be long, otherwise a short one. Returns at once if the call has a turn.
     /// Among the short calls of one owner, those with [low priority](CallLimits::is_low_priority) come last.
     pub async fn take_turn(&mut self) {
@@ -95,7 +111,13 @@ impl QueuedCall<'_> {
         let is_low_priority = self.limits.is_low_priority;
         match self.expected {
             Some(expected) => {
-                self.long = Some(self.queue.long.turns().take(owner, expected).await);
+                self.long = Some(
+                    self.queue
+                        .long
+                        .turns()
+                        .take(self.long_owner, expected)
+                        .await,
+                );
             }
             None => {
                 // Short turns have the same length, so the expected time only sets the order.
@@ -141,7 +163,7 @@ impl QueuedCall<'_> {
     pub fn exchange_turn(&mut self) -> Option<Turn> {
         self.release_short_turn();
         let turn = self.long.take();
-        let turn = turn.or_else(|| self.queue.long.turns().try_take(owner_of(&self.limits)));
+        let turn = turn.or_else(|| self.queue.long.turns().try_take(self.long_owner));
         self.expected = self.expected.or(Some(self.queue.tick));
         turn
     }

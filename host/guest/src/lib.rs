@@ -41,6 +41,8 @@ pub mod compiler;
 mod compile_queue;
 
 mod long_calls;
+#[doc(hidden)]
+pub mod shares;
 
 pub mod call_queue;
 pub mod owner;

@@ -112,6 +112,8 @@ impl LongCalls {
 /// Runs a call to completion, in [slices](SLICE) between which the calls of other owners run. A call keeps its memory between slices. It
 /// therefore also keeps its turn while less than a quarter of `memory` is free, which short calls need.
 ///
+/// Returns `None` if `must_abort` asks for that after a slice. Its argument is the CPU time of the slice.
+///
 /// A slice runs on an idle-priority thread, which runs only while a processor is idle. If the call starves there, it continues on
 /// low-priority threads. Other calls also use those while the processors count as [busy](BUSY_PERIODS).
 pub(crate) async fn run<T: Send + 'static>(
@@ -119,7 +121,8 @@ pub(crate) async fn run<T: Send + 'static>(
     mut call: Fiber<'static, T>,
     ticker: &Ticker,
     memory: &MemoryBudget,
-) -> Result<(Turn, T), DriveError> {
+    mut must_abort: impl FnMut(Duration) -> bool,
+) -> Result<Option<(Turn, T)>, DriveError> {
     let mut has_starved = false;
     let mut waited = Duration::ZERO;
     let mut slice = SLICE.saturating_sub(turn.elapsed());
@@ -127,12 +130,14 @@ pub(crate) async fn run<T: Send + 'static>(
         let short_ticks = (!has_starved && !processors_are_busy()).then(|| ticker.shorten());
         let drive = move || {
             excuse_wait(waited);
-            run_slice(call, slice, short_ticks)
+            let cpu = thread_cpu_nanos();
+            (run_slice(call, slice, short_ticks), cpu_since(cpu))
         };
-        let (progress, is_starved);
-        (turn, (progress, is_starved)) = on_thread(turn, drive).await?;
+        let (progress, is_starved, cpu_time);
+        (turn, ((progress, is_starved), cpu_time)) = on_thread(turn, drive).await?;
         call = match progress? {
-            Progress::Finished(result) => return Ok((turn, result)),
+            Progress::Finished(result) => return Ok(Some((turn, result))),
+            Progress::Yielded(_) if must_abort(cpu_time) => return Ok(None),
             Progress::Yielded(suspended) => suspended,
         };
         if is_starved {
@@ -268,7 +273,14 @@ mod tests {
         let call = Box::pin(async { std::thread::current().id() });
         let ticker = Ticker::start(wasmtime::Engine::default(), EXPECTED).unwrap();
         let memory = MemoryBudget::new(0);
-        assert_ne!(run(turn, call, &ticker, &memory).await.unwrap().1, here);
+        assert_ne!(
+            run(turn, call, &ticker, &memory, |_| false)
+                .await
+                .unwrap()
+                .unwrap()
+                .1,
+            here
+        );
         assert!(calls.turns().try_take(0).is_some());
     }
 }

@@ -31,6 +31,7 @@ use crate::log::LogSink;
 use crate::module::Module;
 use crate::options::GuestOptions;
 use crate::report::CallReport;
+use crate::shares::Shares;
 use crate::slots::Slots;
 use crate::ticker::Ticker;
 use crate::v0_1;
@@ -54,6 +55,7 @@ struct Inner {
     loader: Loader,
     /// The queue that orders the calls of [`GuestRuntime::call`].
     queue: CallQueue,
+    shares: Shares,
 }
 
 /// The reason why the runtime could not start.
@@ -120,6 +122,7 @@ impl GuestRuntime {
                 )),
                 slots: Arc::new(Slots::new(BLOCKING_SLOTS)),
             },
+            shares: Shares::default(),
             queue: CallQueue::new(
                 options.parallel_calls,
                 options.parallel_long_calls,
@@ -244,6 +247,13 @@ impl GuestRuntime {
         self.inner.queue.waiting_long()
     }
 
+    /// Returns the most CPU time that a call in progress has used.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn longest_call(&self) -> std::time::Duration {
+        self.inner.shares.longest()
+    }
+
     /// Returns the number of idle instances.
     #[must_use]
     pub fn idle_instances(&self) -> usize {
@@ -275,7 +285,8 @@ impl GuestRuntime {
     /// For this purpose, a low-priority call counts as long after a tenth of a tick.
     ///
     /// The runtime also aborts a running call that exhausts the free memory. The call waits for more memory than it asked for, and
-    /// runs again. The runtime delivers each log line of a repeated call only once.
+    /// runs again. So does a long call whose team has more than its share while another team waits. The runtime delivers each
+    /// log line of a repeated call only once.
     pub async fn call(
         &self,
         module: &Arc<Module>,

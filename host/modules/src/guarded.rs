@@ -5,10 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use configurator_guest::bytes::ModuleBytes;
 use configurator_resource::ModuleSpec;
 use futures::FutureExt as _;
 
-use super::{FetchedModule, ModulePolicies, ModuleSource, SourceError};
+use super::{ExportedModule, FetchedModule, ModulePolicies, ModuleSource, SourceError};
 
 /// A source that reports a panic as an unavailable source. Code from third parties and embedders must not crash a Configurator's
 /// reconciler.
@@ -45,6 +46,24 @@ impl ModuleSource for PanicGuard {
         policies: &ModulePolicies,
     ) -> Result<Option<String>, SourceError> {
         catch_panic(self.0.version(module, policies)).await
+    }
+
+    async fn export(
+        &self,
+        module: &ModuleSpec,
+        policies: &ModulePolicies,
+    ) -> Result<Option<ExportedModule>, SourceError> {
+        catch_panic(self.0.export(module, policies)).await
+    }
+
+    async fn import(
+        &self,
+        module: &ModuleSpec,
+        policies: &ModulePolicies,
+        provenance: &str,
+        stored: Option<ModuleBytes>,
+    ) -> Result<ModuleBytes, SourceError> {
+        catch_panic(self.0.import(module, policies, provenance, stored)).await
     }
 
     fn interval(&self, module: &ModuleSpec) -> Duration {

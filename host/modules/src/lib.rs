@@ -59,6 +59,16 @@ impl From<Vec<u8>> for FetchedModule {
     }
 }
 
+/// A module, with what its source needs to check it again on another host.
+#[doc(hidden)]
+#[derive(Debug, Clone)]
+pub struct ExportedModule {
+    /// The component, or the archive of a chart.
+    pub bytes: ModuleBytes,
+    /// The manifest and the signatures of a module from a registry.
+    pub provenance: String,
+}
+
 /// Fetches the bytes of modules. An embedder can provide its own source. The host reads `spec.module.source` itself, and asks no source
 /// for it.
 #[async_trait]
@@ -99,6 +109,28 @@ pub trait ModuleSource: Send + Sync + 'static {
     /// Fails if the source's own policy forbids source code.
     fn check_source_code(&self) -> Result<(), SourceError> {
         Ok(())
+    }
+
+    /// Fetches a pinned module for the host's store. The default returns `None`, so that no stored module bypasses the source's rules.
+    #[doc(hidden)]
+    async fn export(
+        &self,
+        _module: &ModuleSpec,
+        _policies: &ModulePolicies,
+    ) -> Result<Option<ExportedModule>, SourceError> {
+        Ok(None)
+    }
+
+    /// Fetches a pinned module that a host has exported, if today's policies allow it. `stored` has its bytes, if the store kept them.
+    #[doc(hidden)]
+    async fn import(
+        &self,
+        module: &ModuleSpec,
+        policies: &ModulePolicies,
+        _provenance: &str,
+        _stored: Option<ModuleBytes>,
+    ) -> Result<ModuleBytes, SourceError> {
+        Ok(self.fetch(module, policies).await?.bytes)
     }
 }
 

@@ -5,10 +5,13 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use configurator_core::capability::Capabilities;
+use configurator_guest::bytes::ModuleBytes;
 use configurator_guest::source::Source;
 use configurator_resource::ModuleSpec;
 
-use super::{FetchedModule, ModulePolicies, ModuleSource, PolicyError, SourceError};
+use super::{
+    ExportedModule, FetchedModule, ModulePolicies, ModuleSource, PolicyError, SourceError,
+};
 
 /// A source that fetches a module only if the host's policy allows reading the objects that the module's spec refers to. The author of a
 /// Configurator has no permissions of their own in the namespaces that `configMap` and `pullSecret` name. The source also refuses fetched
@@ -32,6 +35,18 @@ impl PolicyCheckedSource {
         }
         Ok(())
     }
+
+    fn check_content(
+        &self,
+        bytes: &ModuleBytes,
+        policies: &ModulePolicies,
+    ) -> Result<(), SourceError> {
+        if Source::decode(bytes).is_some() {
+            policies.check_source_code()?;
+            self.check_source_code()?;
+        }
+        Ok(())
+    }
 }
 
 #[async_trait]
@@ -43,10 +58,7 @@ impl ModuleSource for PolicyCheckedSource {
     ) -> Result<FetchedModule, SourceError> {
         self.check(module)?;
         let fetched = self.source.fetch(module, policies).await?;
-        if Source::decode(&fetched.bytes).is_some() {
-            policies.check_source_code()?;
-            self.check_source_code()?;
-        }
+        self.check_content(&fetched.bytes, policies)?;
         Ok(fetched)
     }
 
@@ -57,6 +69,31 @@ impl ModuleSource for PolicyCheckedSource {
     ) -> Result<Option<String>, SourceError> {
         self.check(module)?;
         self.source.version(module, policies).await
+    }
+
+    async fn export(
+        &self,
+        module: &ModuleSpec,
+        policies: &ModulePolicies,
+    ) -> Result<Option<ExportedModule>, SourceError> {
+        self.check(module)?;
+        self.source.export(module, policies).await
+    }
+
+    async fn import(
+        &self,
+        module: &ModuleSpec,
+        policies: &ModulePolicies,
+        provenance: &str,
+        stored: Option<ModuleBytes>,
+    ) -> Result<ModuleBytes, SourceError> {
+        self.check(module)?;
+        let bytes = self
+            .source
+            .import(module, policies, provenance, stored)
+            .await?;
+        self.check_content(&bytes, policies)?;
+        Ok(bytes)
     }
 
     fn interval(&self, module: &ModuleSpec) -> Duration {

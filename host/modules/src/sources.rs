@@ -10,8 +10,8 @@ use configurator_resource::ModuleSpec;
 #[cfg(feature = "oci")]
 use super::oci::Registries;
 use super::{
-    ConfigMaps, FetchedModule, ModuleCopies, ModuleDirectory, ModulePolicies, ModulePolicy,
-    ModuleSource, SourceError,
+    ConfigMaps, ExportedModule, FetchedModule, ModuleCopies, ModuleDirectory, ModulePolicies,
+    ModulePolicy, ModuleSource, SourceError,
 };
 
 /// The module sources of a host. A Configurator selects one with `spec.module.file`, `configMap` or `oci`.
@@ -177,6 +177,39 @@ impl ModuleSource for ModuleSources {
         policies: &ModulePolicies,
     ) -> Result<Option<String>, SourceError> {
         self.source(module)?.1.version(module, policies).await
+    }
+
+    async fn export(
+        &self,
+        module: &ModuleSpec,
+        policies: &ModulePolicies,
+    ) -> Result<Option<ExportedModule>, SourceError> {
+        if module.oci.is_some() {
+            return self.source(module)?.1.export(module, policies).await;
+        }
+        let bytes = self.fetch(module, policies).await?.bytes;
+        Ok(Some(ExportedModule {
+            bytes,
+            provenance: String::new(),
+        }))
+    }
+
+    async fn import(
+        &self,
+        module: &ModuleSpec,
+        policies: &ModulePolicies,
+        provenance: &str,
+        stored: Option<ModuleBytes>,
+    ) -> Result<ModuleBytes, SourceError> {
+        let (_, source) = self.source(module)?;
+        if module.oci.is_some() {
+            return source.import(module, policies, provenance, stored).await;
+        }
+        policies.and(&self.policy).check_unsigned(module)?;
+        match stored {
+            Some(bytes) => Ok(bytes),
+            None => Ok(self.fetch(module, policies).await?.bytes),
+        }
     }
 
     fn interval(&self, module: &ModuleSpec) -> Duration {

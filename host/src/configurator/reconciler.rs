@@ -6,6 +6,7 @@
 
 mod account;
 mod admission;
+mod attempt;
 mod check;
 mod claim;
 mod diagnosis;
@@ -13,9 +14,11 @@ mod events;
 mod grants;
 mod handlers;
 mod inputs;
+mod last_good;
 mod load;
 mod modules;
 mod notices;
+mod pin;
 mod policy;
 pub(crate) mod preview;
 mod quotas;
@@ -40,6 +43,7 @@ use self::admission::Admission;
 use self::claim::Claim;
 use self::grants::Grants;
 use self::inputs::Inputs;
+use self::last_good::LastGood;
 pub use self::load::check_memory;
 pub use self::modules::check_module;
 use self::release::Finalizers;
@@ -104,6 +108,7 @@ pub(crate) struct Reconciler {
     admission: Admission,
     grants: Grants,
     loads: Loads,
+    last_good: LastGood,
     source: SourcePoll,
     canary: CanaryState,
     claim: Claim,
@@ -167,6 +172,7 @@ impl Reconciler {
             status_reporter,
             grants: Grants::default(),
             loads: Loads::default(),
+            last_good: LastGood::default(),
             source: SourcePoll::default(),
             canary: CanaryState::default(),
             finalizers: Finalizers::default(),
@@ -188,6 +194,7 @@ impl Reconciler {
         let mut changes = shards.map(|shards| shards.changes());
         let reason = loop {
             self.update_webhooks();
+            self.update_first_readiness();
             let event = match self.next(&mut changes).await {
                 Ok(event) => event.or_else(|| self.due()),
                 Err(reason) => break reason,
@@ -200,6 +207,10 @@ impl Reconciler {
             self.remove_webhooks();
             self.host.metrics.unexport(&self.desired.borrow().key());
         }
+        if matches!(reason, StopReason::Drained) {
+            Box::pin(self.store_revision()).await;
+        }
+        self.last_good.finish().await;
         match reason {
             StopReason::Deleted => Box::pin(self.end()).await,
             StopReason::OutOfScope => Box::pin(self.leave()).await,
@@ -210,6 +221,20 @@ impl Reconciler {
                 Box::pin(self.status_reporter.remove_host_entry()).await;
             }
         }
+    }
+
+    fn update_first_readiness(&self) {
+        let is_denied = self
+            .observed
+            .refusal
+            .as_ref()
+            .is_some_and(|refusal| refusal.is_denial);
+        let resource = self.desired.borrow();
+        let is_stopped =
+            self.worker.is_none() && !is_denied && resource.metadata.deletion_timestamp.is_none();
+        self.host
+            .first_readiness
+            .set_stopped(|| resource.key(), is_stopped);
     }
 
     async fn initialize(&mut self) {
@@ -322,6 +347,7 @@ impl Reconciler {
 
     /// Writes the status. A Configurator that is being deleted gets one only while something blocks its deletion.
     async fn write_status(&mut self) {
+        Box::pin(self.store_revision()).await;
         let resource = self.desired.borrow().clone();
         self.observed.is_deleting = resource.metadata.deletion_timestamp.is_some();
         self.observe_webhooks();

@@ -61,11 +61,13 @@ pub struct ObservedState {
     pub local_canary: Option<HostCanaryStatus>,
     /// The reason why this host's objects delay the promotion.
     pub canary_hold: Option<crate::resource::HostCondition>,
+    /// The condition with which this host says that its objects wait for the promotion.
+    pub canary_deadlock: Option<crate::resource::HostCondition>,
     /// The canary that was rolled back last.
     pub rolled_back: Option<RolledBackStatus>,
     /// True if a module of the newest generation has `source`. The Configurator is then ready only while the declared code runs.
     pub has_source_code: bool,
-    /// The message, while `spec.module.digest` pins another text than the declared one.
+    /// The message, while `spec.module.digest` pins another module than the declared one.
     pub pinned: Option<String>,
     /// The reason why the running module may be older than the module at its source.
     pub source_error: Option<String>,
@@ -75,6 +77,8 @@ pub struct ObservedState {
     pub overridden: Option<(&'static str, String)>,
     /// The reason and the message, while a restart would lose the state key.
     pub key_risk: Option<(&'static str, String)>,
+    /// The reason and the message, while a new host could not start from the running revision.
+    pub unstored: Option<(&'static str, String)>,
     /// The worker's latest report.
     pub report: WorkerReport,
     /// The result of the latest permission review.
@@ -201,6 +205,7 @@ pub fn host_status(state: &ObservedState, name: &str, shards: u16, hosts: usize)
     let (is_degraded, reason, message) = refusal.unwrap_or_else(|| degraded(state, &[]));
     let mut conditions = troubles::of_host(state);
     conditions.extend(state.canary_hold.clone());
+    conditions.extend(state.canary_deadlock.clone());
     HostStatus {
         name: name.to_owned(),
         observed_generation: state.generation,
@@ -331,6 +336,9 @@ fn ready<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'a str,
         ),
         (Some(_), None) => match module_loaded(state) {
             (false, reason, _) if state.has_source_code => running_earlier_text(reason),
+            _ if state.pinned.is_some() => {
+                (false, PINNED, state.pinned.clone().unwrap_or_default())
+            }
             _ if state.has_only_webhooks => (true, "Running", "the webhooks are served".into()),
             _ => (true, "Running", "runs start when objects change".into()),
         },
@@ -360,7 +368,7 @@ fn reconciling<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'
         };
     }
     match ready(state, others) {
-        (false, reason, message) if !matches!(reason, "Suspended" | "RunningPrevious") => {
+        (false, reason, message) if !matches!(reason, "Suspended" | "RunningPrevious" | PINNED) => {
             (true, reason, message)
         }
         _ => (false, "AsExpected", String::new()),
@@ -442,6 +450,9 @@ fn degraded(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
             "SinkUnavailable",
             troubles::describe_parked(*sink, cause),
         );
+    }
+    if let Some((reason, message)) = report.long_calls.clone() {
+        return (true, reason, message);
     }
     if let Some((reason, message)) =
         objects_trouble(state, others).or_else(|| state.key_risk.clone())

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use configurator_core::request::ObjectRef;
+use serde_json::json;
 
 use super::{DeclarationError, check_readable};
 use crate::resource::flow::Flow;
@@ -72,6 +73,42 @@ impl FlowSet {
         flows
             .filter_map(|(name, spec)| Some((name, spec.ok()?)))
             .collect()
+    }
+
+    /// Returns the flows of a namespace whose names occur in a spec, or in one of those flows.
+    pub(crate) fn named_in(
+        &self,
+        namespace: &str,
+        spec: &crate::resource::ConfiguratorSpec,
+    ) -> Flows {
+        let (mut rest, mut named) = (self.of_namespace(namespace), Flows::new());
+        let mut texts = Vec::from_iter(
+            spec.machine
+                .iter()
+                .map(|machine| json!(machine).to_string()),
+        );
+        while let Some(text) = texts.pop() {
+            for (name, flow) in rest.extract_if(.., |name, _| text.contains(name.as_str())) {
+                texts.push(json!(flow).to_string());
+                named.insert(name, flow);
+            }
+        }
+        named
+    }
+
+    /// Returns a set in which every namespace has these flows.
+    pub(crate) fn of_flows(flows: Flows) -> Self {
+        let key = |name: &str| ObjectRef {
+            namespace: String::new(),
+            name: name.to_owned(),
+        };
+        let flows = flows
+            .into_iter()
+            .map(|(name, flow)| (key(&name), (name, Ok(flow))));
+        Self {
+            flows: flows.collect(),
+            changes: BTreeMap::new(),
+        }
     }
 
     /// Returns the same flows as [`of_namespace`](Self::of_namespace), and also the unreadable ones.

@@ -25,6 +25,7 @@ use crate::records::identity::ORIGINS;
 use crate::records::ledger::Ledger;
 use crate::resource::key_of;
 use crate::resource::{ClusterConfigurator, Configurator, segment_of};
+use crate::rollout::last_good::{self, modules::KeptModules};
 use crate::shards::{Permit, Shards};
 use crate::sinks::configstore::segments_below;
 
@@ -52,7 +53,19 @@ pub(crate) async fn remove_records(host: &HostContext, uid: &str) -> Result<(), 
         .config_store
         .write(vec![origins], fences)
         .await?;
-    Effects::remove_all(host.stores.config_store.as_ref(), uid, fences).await
+    Effects::remove_all(host.stores.config_store.as_ref(), uid, fences).await?;
+    remove_modules(host, uid).await
+}
+
+/// Removes the stored modules of a Configurator whose last good revision is gone.
+async fn remove_modules(host: &HostContext, uid: &str) -> Result<(), Fault> {
+    let Ok(permit) = Shards::permit(host.shards.as_ref(), uid) else {
+        return Ok(());
+    };
+    KeptModules::new(host, uid)
+        .bytes(Permit::fences_of(permit.as_ref()))
+        .remove_if_orphaned()
+        .await
 }
 
 /// Marks the state records of a deleted Configurator as retired. The host removes them when the retention period ends.
@@ -101,7 +114,12 @@ pub(crate) async fn sweep(host: Arc<HostContext>, is_thorough: bool) {
             }
             None => Vec::new(),
         };
-        if recorded.owners.is_empty() && recorded.uids.is_empty() && claimed.is_empty() {
+        let with_modules = last_good::bytes::owners(store).await?;
+        if recorded.owners.is_empty()
+            && recorded.uids.is_empty()
+            && claimed.is_empty()
+            && with_modules.is_empty()
+        {
             return Ok(());
         }
         // List the Configurators after the records and the claims, because another host may have started a new Configurator meanwhile.
@@ -137,6 +155,12 @@ pub(crate) async fn sweep(host: Arc<HostContext>, is_thorough: bool) {
                     }
                 }
             }
+        }
+        for uid in with_modules
+            .iter()
+            .filter(|uid| !existing.uids.contains(*uid))
+        {
+            remove_modules(&host, uid).await?;
         }
         Ok::<(), Fault>(())
     };

@@ -656,6 +656,7 @@ impl HostBuilder {
             seed,
             stores: HostStores {
                 state_key,
+                module_turn: Arc::default(),
                 key_risk: watch::Sender::default(),
                 config_store,
                 secret_store,

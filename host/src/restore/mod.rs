@@ -4,6 +4,7 @@
 
 mod detection;
 mod remains;
+mod revisions;
 mod transfer;
 mod unclaimed;
 
@@ -27,6 +28,7 @@ use crate::records::identity::Origins;
 use crate::records::partitions::cluster::Clearance;
 use crate::records::seal::{HostKey, StateKey, random};
 use crate::resource::segment_of;
+use crate::rollout::last_good::AllRecords;
 use crate::sinks::configstore::ConfigStore;
 use crate::sinks::secretstore::SecretStore;
 use crate::store_restore::{Decisions, StoreRestore};
@@ -138,7 +140,11 @@ pub fn carry_over<'a>(
             options,
         };
         let mut seen = Seen::default();
+        let revisions = AllRecords::read(&*restore.config).await?;
         for (found, checked) in reseal::configurators(client).await? {
+            restore
+                .carry_revision(&revisions, &found, &mut report)
+                .await?;
             let name = format!("{}:*", found.key());
             seen.configurators
                 .insert(segment_of(&found.key()), found.key().to_string());

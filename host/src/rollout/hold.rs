@@ -3,10 +3,53 @@
 use configurator_core::canary::CanaryProgress;
 use configurator_core::canary::health::Hold;
 
-use crate::resource::{HostCondition, HostStatus};
+use crate::resource::{HostCanaryStatus, HostCondition, HostStatus};
 
 /// The condition in a host's entry with which it delays the promotion.
 const CANARY_HEALTHY: &str = "CanaryHealthy";
+
+/// The condition with which a host says that its objects can finish no further run before the promotion.
+const CANARY_PROGRESSING: &str = "CanaryProgressing";
+
+/// Returns that condition, if all objects without a finished run wait for the promotion. `waiting` has their number, and one member.
+pub(crate) fn deadlock(
+    local: &HostCanaryStatus,
+    waiting: Option<(usize, String)>,
+) -> Option<HostCondition> {
+    let (_, member) = waiting
+        .filter(|(count, _)| local.awaited > 0 && *count as u64 >= u64::from(local.awaited))?;
+    Some(HostCondition {
+        type_: CANARY_PROGRESSING.to_owned(),
+        reason: "AwaitsPromotion".to_owned(),
+        message: format!("it must recreate {member}, which only a promoted module may do"),
+    })
+}
+
+/// Returns the cause, if every host that lacks runs has such a condition.
+pub(crate) fn deadlock_of_all(
+    local: &HostCanaryStatus,
+    own: Option<&HostCondition>,
+    others: &[HostStatus],
+) -> Option<String> {
+    let lacking = others.iter().filter(|host| {
+        host.shards > 0
+            && host
+                .canary
+                .as_ref()
+                .is_some_and(|canary| canary.awaited > 0)
+    });
+    let others = lacking.map(|host| {
+        host.conditions
+            .iter()
+            .find(|found| found.type_ == CANARY_PROGRESSING)
+    });
+    let all: Option<Vec<_>> = (local.awaited > 0)
+        .then_some(own)
+        .into_iter()
+        .chain(others)
+        .collect();
+    Some(all?.first()?.message.clone())
+}
 
 /// Returns the condition that tells the other hosts about a hold.
 pub(crate) fn condition(hold: Hold) -> HostCondition {

@@ -17,6 +17,7 @@ use crate::host_context::HostContext;
 use crate::modules::{ModulePolicies, ModuleSource, SourceError};
 use crate::recording::Recorder;
 use crate::resource::{Configurator, ModuleSpec};
+use crate::rollout::last_good::modules::KeptModules;
 use crate::rollout::source_code::history::SourceHistory;
 use crate::tenancy::policies::Policies;
 
@@ -27,6 +28,7 @@ const MAX_CACHED: usize = 8;
 pub(crate) struct PinnedModules {
     source: Arc<dyn ModuleSource>,
     history: SourceHistory,
+    kept: KeptModules,
     guest: GuestRuntime,
     /// The owner on whose behalf modules queue for compilation.
     owner: Owner,
@@ -62,6 +64,7 @@ impl PinnedModules {
         Self {
             source: host.handlers.modules.clone(),
             history: SourceHistory::new(host.stores.config_store.clone(), uid),
+            kept: KeptModules::new(host, uid),
             guest: host.handlers.guest.clone(),
             owner: owner_of(&limits),
             call_mode: host.handlers.call_mode.clone(),
@@ -136,7 +139,17 @@ impl PinnedModules {
             digest: Some(digest.to_owned()),
             ..self.spec.clone()
         };
-        let fetched = self.fetch(&spec, digest).await;
+        let mut fetched = self.fetch(&spec, digest).await;
+        if !fetched
+            .as_ref()
+            .is_ok_and(|bytes| bytes.digest().to_string() == digest)
+            && let Some(kept) = self
+                .kept
+                .recall_digest(digest, &self.policies.of(&self.namespace))
+                .await
+        {
+            fetched = Ok(kept);
+        }
         let bytes = fetched.map_err(|error| error.to_string())?;
         let found = bytes.digest();
         if found.to_string() != digest {

@@ -110,6 +110,7 @@ pub(crate) async fn drive(
     let open_call = Arc::new(OpenCall::new(context.series.clone()));
     let driver = Driver {
         open_call: open_call.clone(),
+        meter: Arc::default(),
         admission: Admission::default(),
         started_at: context.clock.now(),
         responses: context.responses.resume(take_reservation(&mut run)),
@@ -162,6 +163,8 @@ struct Driver {
     /// True if the run waits for its set after a rejection that counts against a canary.
     has_faulty_entry: bool,
     open_call: Arc<OpenCall>,
+    /// The CPU time of the latest call, which may continue after its reads.
+    meter: Arc<configurator_guest::shares::CallMeter>,
     admission: Admission,
     /// The lines that the latest call has logged.
     log_lines: held_log::Lines,
@@ -405,6 +408,11 @@ impl Performer for Driver {
     type End = RunEnd;
 
     fn before_step(&mut self, step: &Step) {
+        match step {
+            Step::Call(_) => {}
+            Step::Execute(plan) if !plan.steps.iter().any(PlannedStep::is_effect) => {}
+            _ => self.slot.calls().note_effect(),
+        }
         if !matches!(step, Step::Call(_) | Step::Execute(_)) {
             self.open_call.end();
         }
@@ -456,6 +464,17 @@ impl Performer for Driver {
             (&outcome, &self.context.sets, self.run.members())
         {
             self.has_faulty_entry = sets.peek(&owner.uid, |set| set.has_faulty_entry) == Some(true);
+        }
+        if let (Some(sets), [owner]) = (&self.context.sets, self.run.members()) {
+            let is_waiting = matches!(outcome, SetOutcome::Waiting { .. })
+                && self.context.rollout.is_canary(self.run.module());
+            let member = is_waiting
+                .then(|| sets.peek(&owner.uid, |set| set.awaited_recreation()))
+                .flatten()
+                .flatten();
+            self.context
+                .rollout
+                .record_recreation(self.run.module(), &owner.uid, member);
         }
         self.needs_mark |= !self.needs_no_finalizer();
         // The empty set may have turned out to have an inventory.

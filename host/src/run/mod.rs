@@ -1,5 +1,6 @@
 //! Takes the run of one object through its phases or through a turn of its machine, and publishes its result.
 
+pub(crate) mod current_call;
 pub mod driver;
 mod inspection;
 mod interruption;

@@ -13,6 +13,7 @@ use futures::future::Shared;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::oneshot;
 
+use super::current_call::CurrentCalls;
 use crate::clock::SharedClock;
 use crate::watching::mailbox::Mailbox;
 
@@ -22,6 +23,7 @@ const LONG_CALL: Duration = Duration::from_millis(20);
 /// The concurrency slot of a run, or of a turn of a machine. A Configurator has `concurrency` slots. The entries of a machine share one
 /// slot. The machine lends it only while none of the running entries needs it.
 pub(crate) struct Slot {
+    pub(crate) calls: CurrentCalls,
     is_suspect: bool,
     ticket: Ticket,
     mailbox: Arc<SlotMailbox>,
@@ -74,6 +76,7 @@ impl Slot {
     /// priority.
     pub(crate) fn new(ticket: Ticket, is_suspect: bool, mailbox: Arc<SlotMailbox>) -> Arc<Self> {
         Arc::new(Self {
+            calls: CurrentCalls::default(),
             is_suspect,
             ticket,
             mailbox,
@@ -176,6 +179,10 @@ impl Drop for LentSlot<'_> {
 }
 
 impl SlotUser {
+    pub(crate) fn calls(&self) -> &CurrentCalls {
+        &self.0.calls
+    }
+
     /// Returns whether the calls and requests of the Configurator's other runs take priority.
     pub(crate) fn is_suspect(&self) -> bool {
         self.0.is_suspect

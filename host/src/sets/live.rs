@@ -12,6 +12,7 @@ use configurator_core::desired::marks::{self, SetId};
 use configurator_core::desired::{Content, DesiredEntry, owner_ties};
 use configurator_core::document::Document;
 use configurator_core::field;
+use configurator_core::graph::entry::OnImmutable;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::members::Members;
 use configurator_core::graph::observation::{
@@ -545,6 +546,26 @@ impl LiveSet {
         for key in keys {
             self.members.get_mut(&key).observation.found = Presence::Unknown;
         }
+    }
+
+    /// Returns a member that the host must recreate, because the server has rejected a change of it.
+    pub(crate) fn awaited_recreation(&self) -> Option<String> {
+        let desired = self.desired.as_ref()?;
+        let mut immutable = self.members.iter().filter(|(_, known)| {
+            known
+                .observation
+                .rejection
+                .as_ref()
+                .is_some_and(|rejection| rejection.kind == RejectionKind::Immutable)
+        });
+        let is_recreated = |key| {
+            desired
+                .entry_of(key)
+                .is_some_and(|(entry, _)| entry.on_immutable == OnImmutable::Recreate)
+        };
+        immutable
+            .find(|(key, _)| is_recreated(key))
+            .map(|(key, _)| key.to_string())
     }
 
     /// Forgets permanent rejections and foreign objects (objects without the set's label). No watch reports when these causes of failure

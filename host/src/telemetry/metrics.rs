@@ -200,7 +200,7 @@ impl Metrics {
         registry.register(
             "host_problem",
             "1 while the host has a problem, by reason: `LeasesForbidden`, `LeasesUnavailable`, `StoreUnavailable`, `ShardCountDiffers`, \
-             `WebhooksNotLoaded`, `StatusNotWritten`, `ConfiguratorsNotWatched`",
+             `WebhooksNotLoaded`, `ConfiguratorsNotLoaded`, `StatusNotWritten`, `ConfiguratorsNotWatched`",
             metrics.problems.clone(),
         );
         registry.register(

@@ -150,6 +150,9 @@ pub struct WorkerReport {
     pub looping: Vec<ObjectRef>,
     /// The field and the other party in the loop of the first of these objects.
     pub loop_cause: Option<String>,
+    /// The reason and the message, while a call runs long or objects wait beside one.
+    #[doc(hidden)]
+    pub long_calls: Option<(&'static str, String)>,
     /// The sinks whose server is unavailable to runs, each with the reason.
     pub parked: BTreeMap<SinkName, String>,
     /// The reason why the worker currently cannot watch objects.

@@ -211,6 +211,7 @@ impl Worker {
             self.listing.next_deadline(),
             self.remains.next_deadline(),
             self.reporting.next_deadline(),
+            self.long_calls.next_deadline(),
             self.parts.context.writes.loops.next_sweep(),
         ];
         let next = next.into_iter().flatten().min();

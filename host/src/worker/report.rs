@@ -142,6 +142,7 @@ impl Worker {
                 .first()
                 .and_then(|key| self.parts.context.writes.loops.describe(key)),
             looping,
+            long_calls: self.long_calls.trouble.clone(),
             parked: self.parked(),
             has_cache: self.parts.configurator.cache.is_enabled(),
             uncached: self.parts.context.cache.fallback(),

@@ -20,6 +20,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use tokio::sync::oneshot;
+use tokio::task::AbortHandle;
 
 use super::{EndedRun, Worker};
 use crate::cache::own_writes::OwnFields;
@@ -34,15 +35,18 @@ use crate::tasks::TaskKind;
 #[derive(Default)]
 pub(super) struct Runs {
     active: ActiveRuns,
-    running: BTreeMap<Ticket, Running>,
+    pub(super) running: BTreeMap<Ticket, Running>,
     slot_events: Arc<SlotMailbox>,
     /// Runs that wait for a slot after they have lent theirs.
     reclaiming: BTreeMap<Ticket, oneshot::Sender<()>>,
 }
 
 #[derive(Default)]
-struct Running {
-    members: Vec<RunMember>,
+pub(super) struct Running {
+    pub(super) members: Vec<RunMember>,
+    pub(super) slot: Option<Arc<Slot>>,
+    /// `None` unless the run may be canceled: it has just started, for one object, and is no cleanup, batch or turn.
+    pub(super) abort: Option<AbortHandle>,
     /// True if the members of the object's set have changed during the run.
     has_set_changed: bool,
 }
@@ -72,7 +76,12 @@ impl Worker {
         let Running {
             members,
             has_set_changed,
+            slot,
+            ..
         } = self.runs.running.remove(&ticket).unwrap_or_default();
+        let canceled = members
+            .first()
+            .filter(|_| slot.is_some_and(|slot| slot.calls.is_canceled()));
         // The host can abort a run while the run waits for a slot.
         self.runs.reclaiming.remove(&ticket);
         let mut outcome = match report {
@@ -99,11 +108,14 @@ impl Worker {
         {
             self.queue.retry_members_later(&owner.key, now);
         }
-        if let [owner] = &outcome.members[..] {
+        if let ([owner], None) = (&outcome.members[..], canceled) {
             self.note_unattended(owner, &outcome.end, has_set_changed);
         }
-        self.note_health(&outcome);
-        let is_retried = !matches!(outcome.end, RunEnd::Finished(Finish::Failed { .. }));
+        if canceled.is_none() {
+            self.note_health(&outcome);
+        }
+        let is_retried =
+            canceled.is_none() && !matches!(outcome.end, RunEnd::Finished(Finish::Failed { .. }));
         if is_retried
             && outcome.end.failure().is_some()
             && self.parts.configurator.handles_deletion()
@@ -122,7 +134,10 @@ impl Worker {
             }
             self.give_back(key, uid, permit.as_ref());
         }
-        let actions = self.queue.end(ticket, outcome, now);
+        let actions = match canceled {
+            Some(member) => self.queue.cancel(ticket, member, now),
+            None => self.queue.end(ticket, outcome, now),
+        };
         self.execute_with_permit(actions, permit.as_ref());
         drop(permit);
         for member in &members {
@@ -214,7 +229,10 @@ impl Worker {
         for event in events {
             let now = self.now();
             let actions = match event {
-                SlotEvent::Lent(ticket) => self.queue.lend(ticket, now),
+                SlotEvent::Lent(ticket) => {
+                    self.long_calls.watch(now);
+                    self.queue.lend(ticket, now)
+                }
                 SlotEvent::Waiting(ticket) => self.queue.lend_while_waiting(ticket, now),
                 SlotEvent::ForceReclaimed(ticket) => {
                     // Entries of the same machine that wait for the slot continue.
@@ -310,7 +328,8 @@ impl Worker {
                 .map(|member| self.queue.origin(&member.key)),
         );
         run.set_origins(origins);
-        self.drive(ticket, run, step, is_suspect);
+        let is_cancelable = run.chain() == Chain::Phases && self.parts.configurator.batch.is_none();
+        self.drive(ticket, run, step, is_suspect, is_cancelable);
     }
 
     pub(super) fn run_start(
@@ -342,7 +361,7 @@ impl Worker {
         match paused {
             PausedWork::Run(mut run) => {
                 let step = run.resume();
-                self.drive(ticket, *run, step, is_suspect);
+                self.drive(ticket, *run, step, is_suspect, false);
             }
             PausedWork::Turn(attempts) => {
                 // The previous turn already delivered this change.
@@ -360,20 +379,33 @@ impl Worker {
         }
     }
 
-    pub(super) fn drive(&mut self, ticket: Ticket, run: Run, step: Step, is_suspect: bool) {
+    pub(super) fn drive(
+        &mut self,
+        ticket: Ticket,
+        run: Run,
+        step: Step,
+        is_suspect: bool,
+        is_cancelable: bool,
+    ) {
         self.doubt_unwatched(&run);
         let context = self.parts.context.clone();
         let slot = Slot::new(ticket, is_suspect, self.runs.slot_events.clone());
         let (members, attempt) = (run.members().to_vec(), (run.chain(), run.attempts()));
-        self.spawn(ticket, members, attempt, |permit| {
-            let driving = drive(context, run, step, permit, None, slot.enter());
-            let report = driving.map(|outcome| RunReport {
-                outcome: outcome.map(|run| PausedWork::Run(Box::new(run))),
-                memory: None,
-                awaited: Vec::new(),
-            });
-            report.boxed()
-        });
+        self.spawn(
+            ticket,
+            members,
+            attempt,
+            (slot.clone(), is_cancelable),
+            |permit| {
+                let driving = drive(context, run, step, permit, None, slot.enter());
+                let report = driving.map(|outcome| RunReport {
+                    outcome: outcome.map(|run| PausedWork::Run(Box::new(run))),
+                    memory: None,
+                    awaited: Vec::new(),
+                });
+                report.boxed()
+            },
+        );
     }
 
     /// Starts a turn of one object's machine.
@@ -391,21 +423,27 @@ impl Worker {
         let cause = self.cause(&members);
         let stop = self.stop.clone();
         let slot = Slot::new(ticket, is_suspect, self.runs.slot_events.clone());
-        self.spawn(ticket, members, (start.chain, start.attempts), |permit| {
-            let parts = TurnParts {
-                cause,
-                origin,
-                stop,
-                context,
-                machine_context,
-                start,
-                inbox,
-                memory,
-                permit,
-                slot,
-            };
-            take_turn(parts).boxed()
-        });
+        self.spawn(
+            ticket,
+            members,
+            (start.chain, start.attempts),
+            (slot.clone(), false),
+            |permit| {
+                let parts = TurnParts {
+                    cause,
+                    origin,
+                    stop,
+                    context,
+                    machine_context,
+                    start,
+                    inbox,
+                    memory,
+                    permit,
+                    slot,
+                };
+                take_turn(parts).boxed()
+            },
+        );
     }
 
     pub(super) fn spawn(
@@ -413,6 +451,7 @@ impl Worker {
         ticket: Ticket,
         members: Vec<RunMember>,
         attempt: (Chain, Attempts),
+        (slot, is_cancelable): (Arc<Slot>, bool),
         driving: impl FnOnce(Option<Arc<Permit>>) -> BoxFuture<'static, RunReport>,
     ) {
         let claim = self.parts.claim.as_ref();
@@ -421,6 +460,8 @@ impl Worker {
         members.iter().for_each(|member| self.take_handle(member));
         let running = Running {
             members,
+            slot: Some(slot),
+            abort: None,
             has_set_changed: false,
         };
         self.runs.running.insert(ticket, running);
@@ -453,6 +494,9 @@ impl Worker {
                 report = driving => report.ok(),
             }
         });
+        if let Some(running) = self.runs.running.get_mut(&ticket) {
+            running.abort = is_cancelable.then(|| task.abort_handle());
+        }
         let ended = async move {
             EndedRun {
                 ticket,

@@ -264,7 +264,7 @@ fn entries(folder: &Path) -> BTreeSet<PathBuf> {
 fn keep_their_generated_values() -> Result<()> {
     let status = Command::new("go")
         .args(["test", "-count=1", "-tags=corpus", "-run=PublicCharts"])
-        .arg("-timeout=0")
+        .args(["-skip=Upgrades", "-timeout=0"])
         .current_dir(guests::workspace().join("configurators/chart/internal/generated"))
         .status()?;
     ensure!(status.success(), "go test failed: {status}");

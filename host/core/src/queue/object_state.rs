@@ -57,6 +57,8 @@ pub(super) struct LiveObject {
     pub(super) completed: Option<ContentDigest>,
     /// True if another run follows the current one, regardless of its outcome.
     pub(super) needs_rerun: bool,
+    /// The number of runs in a row that were canceled because the object had changed.
+    pub(super) cancellations: u8,
     pub(super) retry_state: RetryState,
     /// The write that the watch must show before the object runs again.
     pub(super) awaited: Option<AwaitedWrite>,

@@ -332,6 +332,7 @@ impl<R> Queue<R> {
                     exists_since: Timestamp::default(),
                     deletion_done: false,
                     needs_rerun: false,
+                    cancellations: 0,
                 });
                 if !self.configurator.watch.starts_run(WatchEvent::Added)
                     && let Some(live) = vacant

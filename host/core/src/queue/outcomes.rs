@@ -32,6 +32,11 @@ impl<R> Queue<R> {
             return self.finish_call(now);
         };
         self.record_writes(&outcome, now);
+        for member in &outcome.members {
+            if let Some(live) = self.live_mut(&member.key) {
+                live.cancellations = 0;
+            }
+        }
         let is_done = outcome.has_done_its_work();
         let has_failed = matches!(outcome.end, RunEnd::Finished(Finish::Failed { .. }));
         let keeps_requeue = self.configurator.retry.recovers

@@ -28,7 +28,8 @@ impl<R> Queue<R> {
                 deletions: !is_held && !self.is_suspended(Chain::Deletion),
                 phases: !is_held && !self.is_suspended(Chain::Phases) && !awaits_listing,
             };
-            match self.waiting.next(permitted) {
+            let crowded = self.running.crowded(self.configurator.concurrency);
+            match self.waiting.next(permitted, &crowded) {
                 Some(NextWork::Ready(ticket)) => self.resume_run(ticket, now),
                 Some(NextWork::Unit(unit)) => self.start(unit, now),
                 None => break,
@@ -79,7 +80,8 @@ impl<R> Queue<R> {
                 state.latest.is_unfinished = true;
             }
         }
-        self.running.insert(ticket, chain, is_suspect, now);
+        self.running
+            .insert(ticket, self.team_of(&members), chain, is_suspect, now);
         self.actions.push(Action::Resume {
             ticket,
             members,
@@ -134,7 +136,8 @@ impl<R> Queue<R> {
                 }
             }
         }
-        self.running.insert(ticket, unit.chain, is_suspect, now);
+        self.running
+            .insert(ticket, self.team_of(&members), unit.chain, is_suspect, now);
         self.reserved_start = None;
         self.actions.push(Action::Start {
             ticket,
@@ -143,6 +146,16 @@ impl<R> Queue<R> {
             attempts,
             is_suspect,
         });
+    }
+
+    /// Returns the namespace of a ClusterConfigurator's run, or else an empty text.
+    fn team_of(&self, members: &[RunMember]) -> String {
+        let first = members
+            .first()
+            .filter(|_| self.configurator.key.namespace.is_empty());
+        first
+            .map(|member| member.key.namespace.clone())
+            .unwrap_or_default()
     }
 
     fn member(&self, chain: Chain, key: &ObjectRef) -> Option<RunMember> {

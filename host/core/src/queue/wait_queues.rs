@@ -2,7 +2,7 @@
 //!
 //! A *slot* is the capacity for one run in progress. A run can lend its slot to other runs and take it back later.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use super::Ticket;
@@ -12,6 +12,8 @@ use crate::time::Timestamp;
 
 /// The maximum number of lent slots, as a multiple of the number of slots.
 const MAX_LENT_FACTOR: usize = 4;
+/// That maximum for a ClusterConfigurator. Beyond the first one, only the namespaces that have lent no slot start runs.
+const MAX_SHARED_LENT_FACTOR: usize = 8;
 /// The maximum number of runs that wait for outside servers without a slot. Each may hold a connection.
 pub(super) const MAX_WAITING: usize = 512;
 
@@ -99,7 +101,12 @@ impl WaitQueues {
         !(ready.is_empty() && deletions.is_empty() && units.is_empty())
     }
 
-    pub(super) fn next(&mut self, permitted: PermittedWork) -> Option<NextWork> {
+    /// Skips the runs that would start in a `crowded` namespace.
+    pub(super) fn next(
+        &mut self,
+        permitted: PermittedWork,
+        crowded: &BTreeSet<&str>,
+    ) -> Option<NextWork> {
         let order = match self.was_suspect {
             true => [false, true],
             false => [true, false],
@@ -108,7 +115,7 @@ impl WaitQueues {
             .into_iter()
             .filter(|is_suspect| permitted.suspects || !is_suspect);
         order.find_map(|is_suspect| {
-            let next = self.queue(is_suspect).next(permitted)?;
+            let next = self.queue(is_suspect).next(permitted, crowded)?;
             self.was_suspect = is_suspect;
             Some(next)
         })
@@ -130,13 +137,21 @@ impl WaitQueue {
         }
     }
 
-    fn next(&mut self, permitted: PermittedWork) -> Option<NextWork> {
+    fn next(&mut self, permitted: PermittedWork, crowded: &BTreeSet<&str>) -> Option<NextWork> {
         if let Some(ticket) = self.ready.pop_front() {
             return Some(NextWork::Ready(ticket));
         }
-        let deletion = permitted.deletions.then(|| self.deletions.pop_front());
+        let take = |units: &mut VecDeque<RunUnit>| {
+            let has_room = |unit: &RunUnit| {
+                unit.keys
+                    .first()
+                    .is_none_or(|key| !crowded.contains(key.namespace.as_str()))
+            };
+            units.remove(units.iter().position(has_room)?)
+        };
+        let deletion = permitted.deletions.then(|| take(&mut self.deletions));
         let unit = deletion.flatten().or_else(|| {
-            let unit = permitted.phases.then(|| self.units.pop_front());
+            let unit = permitted.phases.then(|| take(&mut self.units));
             unit.flatten()
         });
         unit.map(NextWork::Unit)
@@ -150,8 +165,10 @@ pub(super) struct Running {
 }
 
 /// The slot of a run.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone)]
 struct RunSlot {
+    /// The namespace of the objects, if the Configurator serves several. Otherwise it is empty.
+    namespace: String,
     chain: Chain,
     is_suspect: bool,
     lending: Option<Lending>,
@@ -169,11 +186,13 @@ impl Running {
     pub(super) fn insert(
         &mut self,
         ticket: Ticket,
+        namespace: String,
         chain: Chain,
         is_suspect: bool,
         now: Timestamp,
     ) {
         let slot = RunSlot {
+            namespace,
             chain,
             is_suspect,
             lending: None,
@@ -198,12 +217,33 @@ impl Running {
 
     /// Lends the slot of a run to others, unless too many slots are lent already.
     pub(super) fn lend(&mut self, ticket: Ticket, concurrency: usize, now: Timestamp) {
+        let is_shared = self
+            .runs
+            .get(&ticket)
+            .is_some_and(|slot| !slot.namespace.is_empty());
+        let factor = if is_shared {
+            MAX_SHARED_LENT_FACTOR
+        } else {
+            MAX_LENT_FACTOR
+        };
         self.lend_within(
             ticket,
             Lending::Busy,
-            concurrency.saturating_mul(MAX_LENT_FACTOR),
+            concurrency.saturating_mul(factor),
             now,
         );
+    }
+
+    /// Returns the namespaces that start no further run, so that their long calls cannot take every slot.
+    pub(super) fn crowded(&self, concurrency: usize) -> BTreeSet<&str> {
+        let busy = self
+            .runs
+            .values()
+            .filter(|slot| slot.lending == Some(Lending::Busy) && !slot.namespace.is_empty());
+        match busy.clone().count() >= concurrency.saturating_mul(MAX_LENT_FACTOR) {
+            true => busy.map(|slot| slot.namespace.as_str()).collect(),
+            false => BTreeSet::new(),
+        }
     }
 
     /// Lends the slot of a run to others, unless `limit` runs have lent theirs for this reason.

@@ -1,5 +1,6 @@
 //! Takes a call through its turns and attempts, until it finishes or pauses for reads.
 
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -15,6 +16,7 @@ use crate::long_calls;
 use crate::module::Module;
 use crate::reads::{Mailbox, Stop};
 use crate::report::CallReport;
+use crate::shares::{CallMeter, Share};
 use crate::slots::Slot;
 
 /// The report of an attempt, or the kind of instance that the next attempt needs.
@@ -61,6 +63,9 @@ pub struct Invocation {
     /// The CPU time that the caller has spent on answers.
     pub(super) answer_time: Duration,
     queue_time: Duration,
+    /// The hash of the namespace whose share the call uses, or 0.
+    namespace: u64,
+    meter: Arc<CallMeter>,
     log: Box<dyn Fn() -> LogSink + Send + Sync>,
 }
 
@@ -84,8 +89,29 @@ impl Invocation {
             mailbox: Arc::default(),
             answer_time: Duration::ZERO,
             queue_time: Duration::ZERO,
+            namespace: 0,
+            meter: Arc::default(),
             log: Box::new(deduplicated(log)),
         }
+    }
+
+    /// Gives the call the share of its objects' namespace, within that of its owner.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn in_namespace(mut self, namespace: &str) -> Self {
+        if !namespace.is_empty() {
+            let mut hash = DefaultHasher::new();
+            namespace.hash(&mut hash);
+            self.namespace = hash.finish();
+        }
+        self
+    }
+
+    /// Reports the call's CPU time to this meter.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn metered(self, meter: Arc<CallMeter>) -> Self {
+        Self { meter, ..self }
     }
 
     /// Starts the call as [`GuestRuntime::call`] does.
@@ -104,7 +130,16 @@ impl Invocation {
         mut resumed: Option<(Segment, HeldTurn)>,
     ) -> Result<CallProgress, CallFault> {
         let inner = Arc::clone(&self.runtime.inner);
-        let mut queued = inner.queue.enqueue(&self.limits, self.check()?);
+        let mut queued = inner
+            .queue
+            .enqueue(&self.limits, self.check()?)
+            .in_namespace(self.namespace);
+        let meter = Arc::clone(&self.meter);
+        let mut share = Share::new(
+            &inner.shares,
+            self.limits.group ^ u128::from(self.namespace),
+            &meter,
+        );
         let mut need = InstanceRequirement::Any;
         loop {
             let segment = match resumed.take() {
@@ -114,12 +149,12 @@ impl Invocation {
                 }
                 None => {
                     let wait_started_at = Instant::now();
-                    let start = self.admit(need, &mut queued).await?;
+                    let start = self.admit(need, &mut queued, &mut share).await?;
                     self.queue_time = self.queue_time.saturating_add(wait_started_at.elapsed());
                     self.attempt(start)
                 }
             };
-            match run_in_turn(segment, &mut queued, &inner.caller).await? {
+            match run_in_turn(segment, &mut queued, &mut share, &inner.caller).await? {
                 // The call runs again, with a long turn.
                 None => {}
                 Some(Stop::Finished(Err(next))) => {
@@ -201,13 +236,23 @@ impl Invocation {
         &self,
         need: InstanceRequirement,
         queued: &mut QueuedCall<'_>,
+        share: &mut Share<'_>,
     ) -> Result<Start, CallFault> {
         let caller = &self.runtime.inner.caller;
+        if queued.needs_long_turn() {
+            share.wait(false);
+        }
         queued.take_turn().await;
+        while queued.is_long() && share.must_defer() {
+            queued.give_way();
+            share.defer().await;
+            queued.take_turn().await;
+        }
         if let Some(start) = caller.try_start(&self.module, &self.limits, need) {
             return Ok(start);
         }
         let memory = caller.queue(&self.module, &self.limits, need)?;
+        share.wait(true);
         Ok(Start::New(queued.wait_for(memory).await))
     }
 
@@ -228,10 +273,11 @@ impl Invocation {
 }
 
 /// Runs a fiber to its end: on this thread while the call is short, then with a long turn. The call keeps its turn. Aborts the fiber and
-/// returns `None` if no long turn is free.
+/// returns `None` if no long turn is free, or if another team is due.
 async fn run_in_turn<T: Send + 'static>(
     fiber: Fiber<'static, T>,
     queued: &mut QueuedCall<'_>,
+    share: &mut Share<'_>,
     caller: &Caller,
 ) -> Result<Option<T>, DriveError> {
     let fiber = match queued.needs_long_turn() {
@@ -241,10 +287,20 @@ async fn run_in_turn<T: Send + 'static>(
             Progress::Yielded(fiber) => fiber,
         },
     };
+    if !queued.is_long() && share.must_defer() {
+        queued.give_way();
+        return Ok(None);
+    }
     let Some(turn) = queued.exchange_turn() else {
         return Ok(None);
     };
-    let (turn, result) = long_calls::run(turn, fiber, &caller.ticker, &caller.budget).await?;
+    share.run();
+    let must_abort = |cpu_time| share.end_slice(cpu_time);
+    let Some((turn, result)) =
+        long_calls::run(turn, fiber, &caller.ticker, &caller.budget, must_abort).await?
+    else {
+        return Ok(None);
+    };
     queued.keep_long_turn(turn);
     Ok(Some(result))
 }

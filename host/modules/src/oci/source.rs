@@ -1,5 +1,7 @@
 //! Modules that the host pulls from registries.
 
+mod stored;
+
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,8 +17,8 @@ use oci_client::Reference;
 use serde::{Deserialize, Serialize};
 
 use super::super::{
-    FetchedModule, ModuleCopies, ModulePolicies, ModulePolicy, ModuleSource, PolicyError,
-    SourceError,
+    ExportedModule, FetchedModule, ModuleCopies, ModulePolicies, ModulePolicy, ModuleSource,
+    PolicyError, SourceError,
 };
 use super::access::{Access, HostOptions};
 use super::artifact::Artifact;
@@ -410,6 +412,25 @@ impl ModuleSource for Registries {
         let with_reference =
             |error: RegistryError| SourceError::Unavailable(format!("{}: {error}", oci.reference));
         resolved.map(Some).map_err(with_reference)
+    }
+
+    async fn export(
+        &self,
+        module: &ModuleSpec,
+        policies: &ModulePolicies,
+    ) -> Result<Option<ExportedModule>, SourceError> {
+        self.export_pinned(module, policies).await.map(Some)
+    }
+
+    async fn import(
+        &self,
+        module: &ModuleSpec,
+        policies: &ModulePolicies,
+        provenance: &str,
+        stored: Option<ModuleBytes>,
+    ) -> Result<ModuleBytes, SourceError> {
+        self.import_pinned(module, policies, provenance, stored)
+            .await
     }
 
     fn interval(&self, module: &ModuleSpec) -> Duration {

@@ -10,6 +10,7 @@ const PREFIXES: &[&str] = &[
     "fences/",
     "ledger/",
     "members/",
+    "modules/",
     "origins/",
     "orphans/",
     "partitions/",

@@ -6,7 +6,7 @@ use std::time::Duration;
 use configurator_core::time::Timestamp;
 use tokio::sync::watch;
 
-use super::reload::LoadResult;
+use super::attempt::LoadResult;
 use super::terminating::Checks;
 use super::{Reconciler, StopReason};
 use crate::clock::sleep_until;
@@ -58,6 +58,8 @@ pub(super) enum ReconcilerEvent {
     ClaimDue,
     /// Another host has updated its entry in the status.
     HostStatuses,
+    /// A write of the last good revision has ended.
+    RevisionStored(Box<super::last_good::Outcome>),
     /// A status write is due.
     StatusDue,
     /// The next poll of the module's source is due.
@@ -128,6 +130,7 @@ impl Reconciler {
             },
             version = self.source.next() => ReconcilerEvent::Version(version),
             result = self.loads.next() => ReconcilerEvent::Loaded(Box::new(result)),
+            outcome = self.last_good.next() => ReconcilerEvent::RevisionStored(Box::new(outcome)),
             () = due => return Ok(None),
             () = failures => ReconcilerEvent::Diagnosis,
         };
@@ -135,12 +138,13 @@ impl Reconciler {
     }
 
     /// Returns each timer's deadline and event. The order decides between equal deadlines.
-    fn deadlines(&self) -> [(Option<Timestamp>, ReconcilerEvent); 8] {
+    fn deadlines(&self) -> [(Option<Timestamp>, ReconcilerEvent); 9] {
         [
             (self.grants.next_deadline(), ReconcilerEvent::GrantsDue),
             (self.claim.next_deadline(), ReconcilerEvent::ClaimDue),
             (self.status_reporter.due(), ReconcilerEvent::StatusDue),
             (self.inputs.webhook_failure_end, ReconcilerEvent::StatusDue),
+            (self.last_good.next_deadline(), ReconcilerEvent::StatusDue),
             (self.source.next_deadline(), ReconcilerEvent::SourceDue),
             (
                 self.canary.next_deadline(),
@@ -261,6 +265,15 @@ impl Reconciler {
                 self.follow_other_hosts();
                 self.status_reporter.schedule_write();
             }
+            ReconcilerEvent::RevisionStored(outcome) => {
+                let before = self.observed.unstored.clone();
+                self.on_revision_stored(*outcome);
+                // The revision may have changed during the write.
+                self.store_revision().await;
+                if self.observed.unstored != before {
+                    self.status_reporter.schedule_write();
+                }
+            }
             ReconcilerEvent::StatusDue => self.write_status().await,
             ReconcilerEvent::SourceDue => self.poll_source(),
             ReconcilerEvent::CanaryDecisionDue => self.decide_canary(),
@@ -271,7 +284,10 @@ impl Reconciler {
                 Box::pin(self.on_loaded(*result)).await;
                 // A newly started worker is about to report its objects, so one status write covers both the load and that report.
                 match self.worker.is_some() && !was_running {
-                    true => self.status_reporter.schedule_write(),
+                    true => {
+                        self.status_reporter.schedule_write();
+                        self.store_revision().await;
+                    }
                     false => self.write_status().await,
                 }
             }

@@ -59,6 +59,15 @@ impl Grants {
         self.due = Some(self.due.map_or(latest, |due| due.min(latest)));
     }
 
+    pub(super) const fn is_revoked(&self) -> bool {
+        self.revoked.is_some()
+    }
+
+    /// Returns whether the webhooks that an earlier host has registered still have their grants, as far as this host knows.
+    pub(super) const fn covers_leftover(&self) -> bool {
+        matches!(self.holder, Some(Holder::Leftover)) && self.revoked.is_none()
+    }
+
     fn of(holder: Option<Holder>, now: Timestamp) -> Self {
         Self {
             holder,
@@ -73,6 +82,15 @@ impl Grants {
             Holder::Leftover => None,
         }
     }
+}
+
+/// Returns the refusal of a Configurator whose earlier generation has lost a grant, and whose `newest` one cannot run.
+pub(super) fn revocation_first(revoked: Refusal, newest: &Refusal) -> Refusal {
+    let message = format!(
+        "{}. The newest generation also has the problem {}: {}",
+        revoked.message, newest.reason, newest.message
+    );
+    Refusal { message, ..revoked }
 }
 
 impl Reconciler {
@@ -91,13 +109,17 @@ impl Reconciler {
     }
 
     /// Decides what keeps its grants after a failed load, and returns the refusal to report. A revocation comes first in it, because it is
-    /// the reason why nothing runs.
+    /// the reason why nothing runs. `is_unknown` is true if the host cannot tell what ran before it started.
     pub(super) fn follow_refusal(
         &mut self,
         declared: &resource::Configurator,
         refusal: Refusal,
+        is_unknown: bool,
     ) -> Refusal {
-        if refusal.is_denial {
+        // The registered webhooks may be those of an earlier generation, which this denial does not concern.
+        let may_be_earlier =
+            is_unknown && !self.last_good.has_loaded() && declared.metadata.generation > Some(1);
+        if refusal.is_denial && !may_be_earlier {
             // A typo must not turn validation off, so the webhooks of an earlier generation end only with its own grants.
             self.webhooks.take_if(|served| {
                 served.declared.metadata.generation == declared.metadata.generation
@@ -108,18 +130,14 @@ impl Reconciler {
             }
         } else if self.grants.holder.is_none()
             && declared.spec.webhooks.is_some()
-            && !declared.key().namespace.is_empty()
+            && (refusal.is_denial || !declared.key().namespace.is_empty())
         {
             self.grants = Grants::of(Some(Holder::Leftover), self.host.clock.now());
         }
-        let Some(mut revoked) = self.grants.revoked.clone() else {
-            return refusal;
-        };
-        revoked.message = format!(
-            "{}. The newest generation also has the problem {}: {}",
-            revoked.message, refusal.reason, refusal.message
-        );
-        revoked
+        match self.grants.revoked.clone() {
+            Some(revoked) if revoked != refusal => revocation_first(revoked, &refusal),
+            _ => refusal,
+        }
     }
 
     /// Returns the denial of a changed policy at once, and schedules the checks that need a server.

@@ -30,6 +30,7 @@ use crate::parameters::ParameterSources;
 use crate::recording::Recorder;
 use crate::resource;
 use crate::rollout::canary;
+use crate::rollout::last_good::Revision;
 use crate::rollout::pinned_modules::PinnedModules;
 use crate::telemetry::observer::Notice;
 use crate::tenancy::namespaces::SelectedNamespaces;
@@ -43,8 +44,12 @@ pub(super) struct LoadedConfigurator {
     pub(super) stable: Option<Arc<Module>>,
     pub(super) configurator: Configurator,
     pub(super) module: Arc<Module>,
-    /// The text that `spec.module.source` declares, if it exists. A digest may pin another one.
-    pub(super) declared_text: Option<ModuleBytes>,
+    /// The texts of the loaded modules, as far as the spec declares them. The main one comes first.
+    pub(super) texts: Vec<ModuleBytes>,
+    /// A description of the declared module, if a pin keeps it from running.
+    pub(super) hidden: Option<String>,
+    /// True if this is the stored revision.
+    pub(super) is_stored: bool,
     /// The policies that allowed the modules.
     pub(super) admitted_by: ModulePolicies,
     pub(super) resource: ApiResource,
@@ -68,15 +73,23 @@ impl Drop for LoadGuard<'_> {
     }
 }
 
+/// What ran before a load.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Earlier<'a> {
+    /// The digest of the module to load beside a canary.
+    pub(super) stable: Option<&'a str>,
+    /// The digest of the module that ran last.
+    pub(super) last: Option<&'a str>,
+    /// The stored revision, if that is what the host loads.
+    pub(super) revision: Option<&'a Revision>,
+}
+
 /// Fetches the module of a checked Configurator. Checks that the Configurator is compatible with the module and the cluster.
-///
-/// `stable_digest` names the module to load beside a canary, and `last_digest` the one that ran last.
 pub(super) async fn load(
     host: &HostContext,
     checked: CheckedConfigurator,
     resource: &resource::Configurator,
-    stable_digest: Option<String>,
-    last_digest: Option<&str>,
+    earlier: Earlier<'_>,
 ) -> Result<LoadedConfigurator, Refusal> {
     let CheckedConfigurator {
         mut configurator,
@@ -110,21 +123,25 @@ pub(super) async fn load(
         configurator: &configurator,
         recorder: recorder.as_ref(),
         texts: &texts,
+        status: resource.status.as_ref(),
+        revision: earlier.revision,
     };
     let LoadedModules {
         main: module,
         additional,
         fallback_reason,
-    } = match last_digest.filter(|_| configurator.teardown().is_some()) {
+    } = match earlier.last.filter(|_| configurator.teardown().is_some()) {
         Some(last) => Box::pin(loader.load_for_teardown(resource, last)).await?,
         None => loader.load_all(&resource.spec, None).await?,
     };
     configurator.modules = additional;
-    let stable_digest = stable_digest.filter(|digest| *digest != module.digest().to_string());
+    let stable_digest = earlier
+        .stable
+        .filter(|digest| *digest != module.digest().to_string());
     let stable = match (canary::policy(resource), stable_digest) {
         (Some(_), Some(stable_digest)) => {
             let loaded = PinnedModules::new(host, resource, recorder)
-                .load(&stable_digest)
+                .load(stable_digest)
                 .await;
             let candidate = module.digest().to_string();
             let missing = |reason: String| {
@@ -141,9 +158,24 @@ pub(super) async fn load(
     check_objects(host, &policy, declared, &configurator, &resource).await?;
     check_state(&host.client, &configurator, &resource).await?;
     super::webhooks::prepare(host, &policy, declared, &configurator, &watched, &module).await?;
-    let source = declared.spec.module.source.as_ref();
+    let is_loaded = |text: &ModuleBytes| {
+        text.digest() == module.digest()
+            || configurator
+                .modules
+                .values()
+                .any(|other| other.digest() == text.digest().to_string())
+    };
+    let declared_texts = declared
+        .spec
+        .all_modules()
+        .filter_map(|module| texts.module(module.spec.source.as_ref()?).ok());
     Ok(LoadedConfigurator {
-        declared_text: source.and_then(|source| texts.module(source).ok()),
+        texts: declared_texts.filter(is_loaded).collect(),
+        hidden: match earlier.revision {
+            Some(_) => None,
+            None => super::pin::hidden_module(host, &policy, declared, &texts, &module).await,
+        },
+        is_stored: earlier.revision.is_some(),
         admitted_by: policy.modules.clone(),
         fallback_reason,
         stable,

@@ -21,7 +21,9 @@ use crate::effects::call_mode::CallMode;
 use crate::host_context::HostContext;
 use crate::modules::{FetchedModule, PolicyError, PolicyOwner, SourceError};
 use crate::recording::Recorder;
-use crate::resource::{self, ConfiguratorSpec, DeclaredModule, SourceSpec};
+use crate::resource::{self, ConfiguratorSpec, ConfiguratorStatus, DeclaredModule, SourceSpec};
+use crate::rollout::last_good::modules::KeptModules;
+use crate::rollout::last_good::{KeptModule, Revision};
 use crate::rollout::pinned_modules::PinnedModules;
 use crate::rollout::source_code::SourceTexts;
 use crate::rollout::source_code::history::SourceHistory;
@@ -34,6 +36,10 @@ pub(super) struct ModuleLoader<'a> {
     pub(super) configurator: &'a Configurator,
     pub(super) recorder: Option<&'a Arc<Recorder>>,
     pub(super) texts: &'a SourceTexts,
+    /// The status at the start of the load.
+    pub(super) status: Option<&'a ConfiguratorStatus>,
+    /// The stored revision whose modules replace those of the sources.
+    pub(super) revision: Option<&'a Revision>,
 }
 
 /// The modules of a Configurator.
@@ -119,15 +125,62 @@ impl ModuleLoader<'_> {
     }
 
     async fn fetch(&self, declared: DeclaredModule<'_>) -> Result<FetchedModule, Refusal> {
-        let modules = &self.host.handlers.modules;
-        let fetched = match &declared.spec.source {
-            Some(source) => self.text(declared, source).await.map(FetchedModule::from),
-            None => modules.fetch(declared.spec, &self.policy.modules).await,
+        let kept = KeptModules::new(self.host, &self.configurator.uid);
+        let stored = self
+            .revision
+            .and_then(|revision| revision.module(declared.key));
+        let mut fetched = match (stored, &declared.spec.source) {
+            (Some(stored), _) => {
+                let recalled = kept.recall(stored, self.policy).await;
+                return recalled
+                    .map(FetchedModule::from)
+                    .map_err(|error| fetch_refusal(declared, &error));
+            }
+            (None, Some(source)) => self.text(declared, source).await.map(FetchedModule::from),
+            (None, None) => {
+                self.host
+                    .handlers
+                    .modules
+                    .fetch(declared.spec, &self.policy.modules)
+                    .await
+            }
         };
+        if let Some(copy) = Box::pin(self.stored_copy(&kept, declared, &fetched)).await {
+            fetched = Ok(copy);
+        }
         let fetched = fetched.map_err(|error| fetch_refusal(declared, &error))?;
         // Compiling a module also calls it, so check the digest first.
         check_digest(declared, fetched.bytes.digest())?;
         Ok(fetched)
+    }
+
+    /// Returns the stored module in place of a local copy: for a pin that the source cannot serve, or while the source is unavailable.
+    async fn stored_copy(
+        &self,
+        kept: &KeptModules,
+        declared: DeclaredModule<'_>,
+        fetched: &Result<FetchedModule, SourceError>,
+    ) -> Option<FetchedModule> {
+        match (fetched, &declared.spec.digest) {
+            (Err(SourceError::Policy(_) | SourceError::Outside { .. }), _) => None,
+            (Ok(fetched), _) if check_digest(declared, fetched.bytes.digest()).is_ok() => None,
+            (_, Some(pinned)) => kept
+                .recall_digest(pinned, self.policy)
+                .await
+                .map(FetchedModule::from),
+            (Err(error @ SourceError::Unavailable(_)), None) => {
+                let record = kept.records.read().await.ok()??;
+                let module = record.last_good(self.status)?.module(declared.key)?;
+                (module.origin == KeptModule::new(declared.spec, module.digest()).origin)
+                    .then_some(())?;
+                let bytes = kept.recall(module, self.policy).await.ok()?;
+                Some(FetchedModule {
+                    bytes,
+                    stale_reason: Some(error.to_string()),
+                })
+            }
+            (_, None) => None,
+        }
     }
 
     /// Returns the declared text, or the earlier one that `spec.module.digest` pins.

@@ -64,6 +64,8 @@ pub(crate) async fn load(
         configurator: &configurator,
         recorder: None,
         texts: &texts,
+        status: declared.status.as_ref(),
+        revision: None,
     };
     let status = declared
         .status

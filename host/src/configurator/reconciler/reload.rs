@@ -4,17 +4,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::backoff::jittered;
+use configurator_core::restore::RESTORE_LABEL;
 use configurator_core::time::Timestamp;
+use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use futures::{FutureExt as _, TryFutureExt as _};
+use kube::ResourceExt as _;
 
-use super::check::{PARTITION_HELD, check};
-use super::load::{LoadedConfigurator, load};
+use super::Reconciler;
+use super::attempt::{Attempt, Fallback, LoadResult, REVISION_HELD, StoredGeneration};
+use super::check::PARTITION_HELD;
+use super::load::LoadedConfigurator;
 use super::quotas::QUOTA_EXCEEDED;
-use super::source_code::keep_text;
-use super::{Reconciler, source};
+use super::release::has_own_finalizer;
 use crate::configurator::status::{Refusal, durability};
-use crate::modules::SourceError;
+use crate::declaration::FlowSet;
 use crate::resource::{self, ModeStatus};
 use crate::tasks::in_background;
 use crate::telemetry::observer::Notice;
@@ -25,16 +28,6 @@ use crate::watching::mailbox::take_output;
 const MAX_RECHECK_DELAY: Duration = Duration::from_secs(15);
 /// The longest delay before the next pull of a refused module, as for the kubelet's pulls of images.
 const MAX_PULL_DELAY: Duration = Duration::from_secs(300);
-
-/// The result of fetching and checking the module of a resource.
-pub(super) struct LoadResult {
-    resource: Arc<resource::Configurator>,
-    /// The version that the source reported before the fetch. A change during the fetch therefore triggers another fetch.
-    version: Result<Option<String>, SourceError>,
-    /// A future that ends when the source code in a ConfigMap changes. A refused text needs it too.
-    edited: Option<BoxFuture<'static, ()>>,
-    loaded: Result<LoadedConfigurator, Refusal>,
-}
 
 #[derive(Default)]
 pub(super) struct Loads {
@@ -91,54 +84,23 @@ impl Reconciler {
         self.source.cancel();
         self.loads.generation = resource.metadata.generation;
         self.admission.refresh(&self.host, resource);
-        let (host, flows) = (self.host.clone(), self.shared_flows());
-        let resource = resource.clone();
-        let last_digest = self.observed.stable.clone();
-        // A running worker already has the stable module, so the host need not fetch it.
-        let stable_digest = last_digest.clone().filter(|_| self.worker.is_none());
-        let in_use = Vec::from_iter(
-            self.observed
-                .stable
-                .iter()
-                .chain(&self.observed.previous)
-                .cloned(),
-        );
-        let series = self.series.clone();
-        let loading = async move {
-            // The host sends no request on behalf of a Configurator that is not allowed to run.
-            let checked = match check(&host, &flows, &resource).await {
-                Ok(checked) => checked,
-                Err(refusal) => {
-                    return LoadResult {
-                        resource,
-                        version: Ok(None),
-                        edited: None,
-                        loaded: Err(refusal),
-                    };
-                }
-            };
-            let modules = &checked.policy.modules;
-            let version = source::version(&*host.handlers.modules, &resource.spec, modules).await;
-            let edited = checked.texts.edited(&checked.client, host.seed);
-            let started_at = host.clock.now();
-            let loaded = load(
-                &host,
-                checked,
-                &resource,
-                stable_digest,
-                last_digest.as_deref(),
-            )
-            .and_then(|loaded| keep_text(&host, loaded, &in_use))
-            .await;
-            series.module_loaded(host.clock.now().since(started_at));
-            LoadResult {
-                resource,
-                version,
-                edited,
-                loaded,
-            }
+        let in_use = self
+            .observed
+            .stable
+            .iter()
+            .chain(&self.observed.previous)
+            .cloned();
+        let attempt = Attempt {
+            host: self.host.clone(),
+            flows: self.shared_flows(),
+            resource: resource.clone(),
+            series: self.series.clone(),
+            last_digest: self.observed.stable.clone(),
+            in_use: in_use.chain(self.last_good.additional_digests()).collect(),
+            has_worker: self.worker.is_some(),
+            has_webhooks: self.webhooks.is_some(),
         };
-        self.loads.current = Some(in_background(loading.boxed()));
+        self.loads.current = Some(in_background(attempt.run().boxed()));
         self.status_reporter.schedule_write();
     }
 
@@ -147,10 +109,14 @@ impl Reconciler {
     pub(super) async fn on_loaded(&mut self, result: LoadResult) {
         let LoadResult {
             resource,
+            flows,
             version,
             edited,
             loaded,
+            record,
+            fallback,
         } = result;
+        self.learn_record(&resource, record);
         self.observed.generation = resource.metadata.generation.unwrap_or_default();
         self.observed.has_only_webhooks = resource.spec.has_only_webhooks();
         self.observed.mode = match resource.spec.machine {
@@ -171,8 +137,6 @@ impl Reconciler {
         self.inputs.edited = edited.map(in_background);
         match loaded.and_then(|loaded| self.attach_stable_module(&resource, loaded)) {
             Ok(mut loaded) => {
-                self.diagnose_loaded(&resource, &loaded);
-                self.inputs.follow_parameters(loaded.parameters.take());
                 self.loads.failures = 0;
                 self.observed.refusal = None;
                 // The version of a stored copy is unknown, so the host fetches the module again as soon as the source responds.
@@ -181,16 +145,28 @@ impl Reconciler {
                 }
                 self.report_source_error(loaded.fallback_reason.clone());
                 self.report_pin(&resource, &loaded);
-                self.follow_grants(&resource, &loaded);
-                self.serve_webhooks(&resource, &loaded);
+                self.adopt(&resource, &flows, &mut loaded);
                 self.roll_out(&resource, loaded).await;
                 self.share_cache_with_webhooks();
             }
             Err(refusal) => {
-                if refusal.reason == PARTITION_HELD {
+                let is_unknown = matches!(
+                    fallback,
+                    Fallback::Missing
+                        | Fallback::Refused(Refusal {
+                            is_denial: false,
+                            ..
+                        })
+                );
+                let refusal = Box::pin(self.fall_back(fallback, refusal)).await;
+                if matches!(refusal.reason, PARTITION_HELD | REVISION_HELD) {
                     Box::pin(self.guard_restored(&resource)).await;
                 }
-                if refusal.may_change {
+                // `configurator restore` may bring a last good revision.
+                let is_restored =
+                    resource.labels().contains_key(RESTORE_LABEL) || has_own_finalizer(&resource);
+                if refusal.may_change || is_unknown && is_restored && self.observed.stable.is_none()
+                {
                     let previous = self.observed.refusal.as_ref();
                     if previous.is_some_and(|previous| previous.reason != refusal.reason) {
                         self.loads.failures = 0;
@@ -201,9 +177,60 @@ impl Reconciler {
                     let wait = jittered(wait, self.host.seed ^ u64::from(self.loads.failures));
                     self.loads.recheck_at = Some(self.host.clock.now().after(wait));
                 }
-                let refusal = self.follow_refusal(&resource, refusal);
+                let refusal = self.follow_refusal(&resource, refusal, is_unknown);
                 self.refuse(&resource, refusal).await;
             }
+        }
+    }
+
+    /// Follows the inputs, the grants and the webhooks of a generation that is about to run.
+    fn adopt(
+        &mut self,
+        declared: &Arc<resource::Configurator>,
+        flows: &FlowSet,
+        loaded: &mut LoadedConfigurator,
+    ) {
+        self.diagnose_loaded(declared, loaded);
+        self.inputs.follow_parameters(loaded.parameters.take());
+        self.follow_grants(declared, loaded);
+        self.serve_webhooks(declared, loaded);
+        self.last_good.on_loaded(declared, flows, loaded);
+    }
+
+    /// Starts the last good revision in place of a refused generation, and returns the refusal to report.
+    async fn fall_back(&mut self, fallback: Fallback, refusal: Refusal) -> Refusal {
+        match fallback {
+            Fallback::Loaded(stored) => {
+                let StoredGeneration {
+                    declared,
+                    flows,
+                    mut loaded,
+                } = *stored;
+                self.adopt(&declared, &flows, &mut loaded);
+                // A denial stops all runs, but not the webhooks of an earlier generation.
+                if !refusal.is_denial {
+                    self.replace(&declared, loaded).await;
+                    self.share_cache_with_webhooks();
+                }
+                refusal
+            }
+            Fallback::Refused(own)
+                if own == refusal || self.grants.is_revoked() || refusal.is_denial =>
+            {
+                refusal
+            }
+            Fallback::Refused(own) if own.is_denial => {
+                super::grants::revocation_first(own, &refusal)
+            }
+            Fallback::Refused(own) => Refusal {
+                message: format!(
+                    "{}. The last good revision cannot run either: {}",
+                    refusal.message, own.message
+                ),
+                may_change: refusal.may_change || own.may_change,
+                ..refusal
+            },
+            Fallback::Needless | Fallback::Missing => refusal,
         }
     }
 

@@ -67,8 +67,7 @@ impl Reconciler {
         };
         let stable = before.filter(fits);
         let candidate = candidate.to_string();
-        let is_candidate = |rolled_back: &RolledBackStatus| rolled_back.digest == candidate;
-        if stable.is_none() && self.observed.rolled_back.as_ref().is_some_and(is_candidate) {
+        if stable.is_none() && self.rejection_of(&candidate).is_some() {
             let reason = "no known module has the handlers that the Configurator names";
             return Err(predecessor_missing(
                 resource,
@@ -97,6 +96,10 @@ impl Reconciler {
                 false => self.replace(resource, loaded).await,
             };
         };
+        let rejection = self.rejection_of(&candidate.digest().to_string());
+        if rejection.is_some() {
+            self.end_canary(rejection.clone());
+        }
         if is_same {
             let digest = stable.digest().to_string();
             self.observed.running = Some((loaded.configurator.generation, digest));
@@ -105,9 +108,7 @@ impl Reconciler {
             loaded.module = stable;
             self.replace(resource, loaded).await;
         }
-        let digest = candidate.digest().to_string();
-        let is_candidate = |rolled_back: &RolledBackStatus| rolled_back.digest == digest;
-        if self.observed.rolled_back.as_ref().is_some_and(is_candidate) {
+        if rejection.is_some() {
             return;
         }
         let is_same_canary = |canary: &&mut Canary| {
@@ -118,6 +119,16 @@ impl Reconciler {
             Some(canary) => canary.policy = policy,
             None => self.start_canary(policy, candidate),
         }
+    }
+
+    /// Returns why a module was rolled back, if it was.
+    fn rejection_of(&self, digest: &str) -> Option<RolledBackStatus> {
+        let mut all = self
+            .observed
+            .rolled_back
+            .iter()
+            .chain(&self.last_good.rejected);
+        all.find(|rejected| rejected.digest == digest).cloned()
     }
 
     /// Starts a canary.
@@ -150,6 +161,7 @@ impl Reconciler {
         self.observed.canary = None;
         self.observed.local_canary = None;
         self.observed.canary_hold = None;
+        self.observed.canary_deadlock = None;
         self.observed.rolled_back = rolled_back;
         self.canary.decide_at = None;
         if self.canary.running.take().is_some()
@@ -183,6 +195,7 @@ impl Reconciler {
         let health = self.observed.report.canary_health;
         let own_hold = health.hold(canary.policy.max_faults).map(hold::condition);
         let held = hold::reason(own_hold.as_ref(), &others, progress);
+        let deadlock = hold::deadlock(&local, worker.rollout.awaiting_promotion());
         let mut status = canary.status(progress, now);
         if let Some(reason) = &held {
             let and = if status.awaits.is_empty() {
@@ -193,7 +206,18 @@ impl Reconciler {
             status.awaits = format!("{}{and}while {reason}", status.awaits);
         }
         let decide = || match canary.policy.decide(progress, canary.started_at, now) {
-            CanaryDecision::Wait => None,
+            CanaryDecision::Wait if now < canary.started_at.after(canary.policy.duration) => None,
+            CanaryDecision::Wait => {
+                let cause = hold::deadlock_of_all(&local, deadlock.as_ref(), &others)
+                    .filter(|_| progress.objects.is_some())?;
+                let message = format!(
+                    "the canary {digest} cannot finish enough runs, because {cause}; new runs no longer use it. To give all objects this module, remove spec.module.rollout"
+                );
+                Some(CanaryEnd::RollBack(RolledBackStatus {
+                    digest: digest.clone(),
+                    message,
+                }))
+            }
             CanaryDecision::Promote => held.is_none().then_some(CanaryEnd::Promote),
             CanaryDecision::RollBack => {
                 Some(CanaryEnd::RollBack(canary.rolled_back(progress.counts)))
@@ -210,6 +234,11 @@ impl Reconciler {
                 self.canary.decide_at = Some(now.after(DECISION_INTERVAL));
                 // The status names the hold, so it changes whenever the hold does.
                 self.observed.canary_hold = own_hold;
+                if std::mem::replace(&mut self.observed.canary_deadlock, deadlock)
+                    != self.observed.canary_deadlock
+                {
+                    self.status_reporter.schedule_write();
+                }
                 let current = (Some(status), Some(local));
                 if (&self.observed.canary, &self.observed.local_canary) != (&current.0, &current.1)
                 {

@@ -80,7 +80,9 @@ impl Reconciler {
         }
         let modules = self.host.handlers.modules.clone();
         let policy = self.admission.policy().clone();
-        let polling = async move { version(&*modules, &resource.spec, &policy.modules).await };
+        let polling = async move {
+            version(&*modules, &super::pin::unpinned(&resource), &policy.modules).await
+        };
         self.source.current = Some(in_background(polling.boxed()));
     }
 

@@ -12,7 +12,7 @@ use tokio::sync::{OnceCell, Semaphore, watch};
 use super::Reconciler;
 use super::account::check_permissions;
 use super::check::check;
-use super::load::{LoadedConfigurator, load};
+use super::load::{Earlier, LoadedConfigurator, load};
 use crate::cluster::impersonation::acting_as;
 use crate::configurator::status::{Refusal, WEBHOOK_FAILING};
 use crate::declaration::permissions::{Permissions, WatchedResource};
@@ -343,8 +343,11 @@ impl Reconciler {
         let Ok(checked) = check(&self.host, &self.shared_flows(), declared).await else {
             return;
         };
-        let last_digest = self.observed.stable.as_deref();
-        let loaded = load(&self.host, checked, declared, None, last_digest).await;
+        let earlier = Earlier {
+            last: self.observed.stable.as_deref(),
+            ..Earlier::default()
+        };
+        let loaded = load(&self.host, checked, declared, earlier).await;
         if let Ok(loaded) = loaded {
             self.serve_webhooks(declared, &loaded);
         }
@@ -383,7 +386,7 @@ impl Reconciler {
                 .observed
                 .refusal
                 .as_ref()
-                .is_some_and(|refusal| refusal.is_denial)
+                .is_some_and(|refusal| refusal.is_denial && !self.grants.covers_leftover())
     }
 
     pub(super) fn publish_webhooks(&self, is_loading: bool) {

@@ -99,7 +99,7 @@ pub(super) fn with_way_out(
     message: String,
 ) -> String {
     let holds_up = match condition {
-        (_, _, super::HOT_LOOP | "RunningPrevious") => false,
+        (_, _, super::HOT_LOOP | super::PINNED | "RunningPrevious") => false,
         // In these states, the host does not see which objects are being deleted.
         (READY, "False", _) | (DEGRADED, "True", "ObjectsRestored" | "WatchFailed") => true,
         (DEGRADED, "True", _) => {

@@ -14,11 +14,13 @@ const SOURCE_AVAILABLE: &str = "SourceAvailable";
 const WEBHOOKS_READY: &str = "WebhooksReady";
 const CONVERSION_GUARDED: &str = "ConversionGuarded";
 const STATE_KEY_INTACT: &str = "StateKeyIntact";
+const REVISION_STORED: &str = "RevisionStored";
+const CALLS_TIMELY: &str = "CallsTimely";
 const EFFECTIVE: &str = "Effective";
 const OBJECTS_HEALTHY: &str = "ObjectsHealthy";
 const HOSTS_HEALTHY: &str = "HostsHealthy";
 
-pub(super) const ALL: [&str; 10] = [
+pub(super) const ALL: [&str; 12] = [
     WATCHING,
     STORES_AVAILABLE,
     SERVERS_AVAILABLE,
@@ -26,6 +28,8 @@ pub(super) const ALL: [&str; 10] = [
     WEBHOOKS_READY,
     CONVERSION_GUARDED,
     STATE_KEY_INTACT,
+    REVISION_STORED,
+    CALLS_TIMELY,
     EFFECTIVE,
     OBJECTS_HEALTHY,
     HOSTS_HEALTHY,
@@ -98,6 +102,8 @@ pub(super) fn of_host(state: &ObservedState) -> Vec<HostCondition> {
         (STORES_AVAILABLE, parked(state, true)),
         (SERVERS_AVAILABLE, parked(state, false)),
         (SOURCE_AVAILABLE, source),
+        (REVISION_STORED, state.unstored.clone()),
+        (CALLS_TIMELY, report.long_calls.clone()),
         (EFFECTIVE, state.overridden.clone()),
     ];
     let lasting = [

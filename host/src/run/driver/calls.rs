@@ -18,6 +18,7 @@ use super::held_log::HeldLog;
 use crate::effects::call_mode::CallMode;
 use crate::effects::endpoints::placeholder;
 use crate::records::random_keys::{self, RunKey};
+use crate::run::current_call::CallInProgress;
 use crate::telemetry::call_report::{log_sink, log_trap};
 use crate::telemetry::redaction::Source;
 
@@ -68,6 +69,22 @@ impl Driver {
             held_log.set_target(sink_of(self));
         }
         context.observer.before_call(&self.run, call, &module);
+        let meter = match paused {
+            Some(_) => self.meter.clone(),
+            None => Arc::default(),
+        };
+        self.meter = meter.clone();
+        let listed = CallInProgress {
+            handler: call.handler.clone(),
+            started_at: context.clock.now(),
+            meter: meter.clone(),
+        };
+        let first = self
+            .run
+            .members()
+            .first()
+            .filter(|_| self.run.configurator().key.namespace.is_empty());
+        let namespace = first.map_or("", |member| &member.key.namespace);
         let calling = async {
             let input = call.input.clone();
             let progress = match paused {
@@ -84,7 +101,10 @@ impl Driver {
                         limits,
                         held_log.sink(),
                     );
-                    context.call_mode.start(call).await
+                    context
+                        .call_mode
+                        .start(call.in_namespace(namespace).metered(meter))
+                        .await
                 }
             };
             self.open_call.keep(progress, &span).result
@@ -93,7 +113,11 @@ impl Driver {
         let mut result = self
             .slot
             .call(
-                pin!(calling.instrument(span.clone())),
+                pin!(
+                    self.slot
+                        .calls()
+                        .during(listed, pin!(calling.instrument(span.clone())))
+                ),
                 &context.clock,
                 has_reserve,
             )

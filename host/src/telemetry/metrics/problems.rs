@@ -8,6 +8,8 @@ pub(crate) enum HostProblem {
     StoreUnavailable,
     ShardCountDiffers,
     WebhooksNotLoaded,
+    /// A new replica waits for a Configurator that another host runs.
+    ConfiguratorsNotLoaded,
     StatusNotWritten,
     ConfiguratorsNotWatched,
 }
@@ -27,6 +29,7 @@ impl HostProblem {
             Self::StoreUnavailable => "StoreUnavailable",
             Self::ShardCountDiffers => "ShardCountDiffers",
             Self::WebhooksNotLoaded => "WebhooksNotLoaded",
+            Self::ConfiguratorsNotLoaded => "ConfiguratorsNotLoaded",
             Self::StatusNotWritten => "StatusNotWritten",
             Self::ConfiguratorsNotWatched => "ConfiguratorsNotWatched",
         }

@@ -26,7 +26,7 @@ fn shared_record_of(key: &str) -> Option<String> {
     let mut segments = key.split('/');
     let family = match segments.next()? {
         "revisions" | "states" => "revisions",
-        family @ ("effects" | "sets") => family,
+        family @ ("effects" | "modules" | "sets") => family,
         _ => return None,
     };
     let (configurator, uid) = (segments.next()?, segments.next()?);

@@ -13,10 +13,10 @@ pub(super) async fn check(
     policy: &NamespacePolicy,
     newest: &resource::Configurator,
 ) -> Result<(), Refusal> {
-    let Some(webhooks) = &host.webhooks else {
+    let key = newest.key();
+    let Some(webhooks) = host.webhooks.as_ref().filter(|_| !key.namespace.is_empty()) else {
         return Ok(());
     };
-    let key = newest.key();
     let registered = webhooks.registered_resources(&host.client, &key).await;
     let registered = registered
         .map_err(|error| Refusal::temporary("CheckFailed", objects::describe_error(&error)))?;

@@ -1,0 +1,333 @@
+//! Keeps the [stored revision](crate::rollout::last_good) up to date. Only the host that writes the status does that, so that both agree.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_core::fault::Fault;
+use configurator_core::last_good::{MAX_PER_NAMESPACE, MAX_TOTAL};
+use configurator_core::time::Timestamp;
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use kube::ResourceExt as _;
+use tokio::sync::oneshot;
+
+use super::Reconciler;
+use super::load::LoadedConfigurator;
+use crate::declaration::{FlowSet, Flows, format_bytes};
+use crate::host_context::HostContext;
+use crate::resource::{Configurator, RolledBackStatus};
+use crate::rollout::last_good::modules::KeptModules;
+use crate::rollout::last_good::{KeptModule, Record, Revision, add_rejected};
+use crate::shards::{Permit, Shards};
+use crate::tasks::in_background;
+use crate::watching::mailbox::take_output;
+
+/// The time for which a status waits for the record. A status that is ahead makes the record unusable.
+const STATUS_PATIENCE: Duration = Duration::from_secs(2);
+/// The time for which a stopping host waits for a write.
+const STOP_PATIENCE: Duration = Duration::from_secs(5);
+const RETRY_DELAY: Duration = Duration::from_secs(10);
+
+/// The digests of the running modules that do not fit into the store, or the reason why a write has failed.
+pub(super) type Outcome = Result<Vec<String>, Fault>;
+
+#[derive(Default)]
+pub(super) struct LastGood {
+    /// The generation that this host has loaded last.
+    loaded: Option<Arc<Loaded>>,
+    /// The main modules that may be the stable or the previous one.
+    known: Vec<KeptModule>,
+    pub(super) rejected: Vec<RolledBackStatus>,
+    /// True if the stored revision was the last good one when this host read it.
+    is_stored_last: bool,
+    /// The content of the last write, unless that has failed.
+    written: Option<Box<Update>>,
+    writing: Option<BoxFuture<'static, Outcome>>,
+    retry_at: Option<Timestamp>,
+}
+
+struct Loaded {
+    declared: Arc<Configurator>,
+    flows: Flows,
+    additional: BTreeMap<String, KeptModule>,
+}
+
+// Each load creates another one.
+impl PartialEq for Loaded {
+    fn eq(&self, other: &Self) -> bool {
+        std::ptr::eq(self, other)
+    }
+}
+
+/// The state that the record should show.
+#[derive(Clone, PartialEq)]
+struct Update {
+    /// The running generation, with its stable and its previous module. `None` if only `seen` changes.
+    running: Option<(Arc<Loaded>, KeptModule, Option<KeptModule>)>,
+    seen: i64,
+    canary: Option<String>,
+    rejected: Vec<RolledBackStatus>,
+}
+
+impl LastGood {
+    pub(super) const fn has_loaded(&self) -> bool {
+        self.loaded.is_some()
+    }
+
+    pub(super) fn additional_digests(&self) -> impl Iterator<Item = String> {
+        let modules = self
+            .loaded
+            .iter()
+            .flat_map(|loaded| loaded.additional.values());
+        modules.map(|module| module.digest().to_owned())
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<Timestamp> {
+        self.retry_at
+    }
+
+    pub(super) async fn next(&mut self) -> Outcome {
+        take_output(&mut self.writing).await
+    }
+
+    /// Lets a write end before the host stops.
+    pub(super) async fn finish(&mut self) {
+        if let Some(writing) = self.writing.take() {
+            let _ = tokio::time::timeout(STOP_PATIENCE, writing).await;
+        }
+    }
+
+    /// Notes a generation that is about to run.
+    pub(super) fn on_loaded(
+        &mut self,
+        declared: &Arc<Configurator>,
+        flows: &FlowSet,
+        loaded: &LoadedConfigurator,
+    ) {
+        let (spec, digest) = (&declared.spec, loaded.module.digest().to_string());
+        // The source of the spec need not have a stored or a pinned module.
+        let is_from_source = spec.module.digest.is_none() && !loaded.is_stored;
+        if is_from_source || self.find(&digest).is_none() {
+            self.known.retain(|module| module.digest() != digest);
+            self.known.push(KeptModule::new(&spec.module, &digest));
+        }
+        let additional = spec.modules.iter().filter_map(|(key, spec)| {
+            Some((
+                key.clone(),
+                KeptModule::new(spec, loaded.configurator.modules.get(key)?.digest()),
+            ))
+        });
+        self.loaded = Some(Arc::new(Loaded {
+            declared: declared.clone(),
+            flows: flows.named_in(&declared.key().namespace, spec),
+            additional: additional.collect(),
+        }));
+    }
+
+    fn find(&self, digest: &str) -> Option<&KeptModule> {
+        self.known.iter().find(|module| module.digest() == digest)
+    }
+}
+
+impl Reconciler {
+    /// Takes over what earlier hosts have stored.
+    pub(super) fn learn_record(&mut self, resource: &Configurator, record: Option<Record>) {
+        let Some(record) = record else {
+            return;
+        };
+        let own = &mut self.last_good;
+        own.is_stored_last = record.last_good(resource.status.as_ref()).is_some();
+        if let Some(revision) = record.revision {
+            if self.observed.stable.is_none() {
+                self.observed.stable = Some(revision.stable.digest().to_owned());
+                self.observed.previous = revision
+                    .previous
+                    .as_ref()
+                    .map(|module| module.digest().to_owned());
+            }
+            for module in [revision.stable].into_iter().chain(revision.previous) {
+                if own.find(module.digest()).is_none() {
+                    own.known.push(module);
+                }
+            }
+        }
+        add_rejected(&mut own.rejected, record.rejected);
+    }
+
+    fn wanted_update(&mut self) -> Option<Update> {
+        let (own, observed) = (&mut self.last_good, &self.observed);
+        let canary = self
+            .canary
+            .running
+            .as_ref()
+            .map(|canary| canary.candidate.digest().to_string());
+        let needed = [&observed.stable, &observed.previous, &canary];
+        own.known.retain(|module| {
+            needed
+                .iter()
+                .any(|digest| digest.as_deref() == Some(module.digest()))
+        });
+        add_rejected(&mut own.rejected, observed.rolled_back.clone());
+        own.rejected
+            .retain(|rejected| Some(&rejected.digest) != observed.stable.as_ref());
+        let running = own
+            .loaded
+            .clone()
+            .zip(observed.stable.as_ref())
+            .map(|(loaded, stable)| {
+                let module = |digest: &String| {
+                    own.find(digest)
+                        .cloned()
+                        .unwrap_or_else(|| KeptModule::new(&loaded.declared.spec.module, digest))
+                };
+                let (stable, previous) = (module(stable), observed.previous.as_ref().map(module));
+                (loaded, stable, previous)
+            });
+        (running.is_some() || own.is_stored_last).then(|| Update {
+            running,
+            seen: observed.generation,
+            canary,
+            rejected: own.rejected.clone(),
+        })
+    }
+
+    /// Starts to write the record if it is outdated, and waits briefly for it. The modules follow in the background.
+    pub(super) async fn store_revision(&mut self) {
+        let now = self.host.clock.now();
+        self.last_good.retry_at.take_if(|at| *at <= now);
+        let Some(update) = self.wanted_update().filter(|_| !self.host.volatile.records) else {
+            return;
+        };
+        let (own, resource) = (&mut self.last_good, self.desired.borrow().clone());
+        if !self.status_reporter.is_status_writer() {
+            (own.written, own.retry_at, self.observed.unstored) = (None, None, None);
+            return;
+        }
+        let is_due = own.written.as_deref() != Some(&update)
+            && own.retry_at.is_none()
+            && own.writing.is_none();
+        if !is_due || resource.metadata.deletion_timestamp.is_some() {
+            return;
+        }
+        let Ok(permit) = Shards::permit(
+            self.host.shards.as_ref(),
+            &resource.uid().unwrap_or_default(),
+        ) else {
+            return;
+        };
+        own.written = Some(Box::new(update.clone()));
+        let (recorded, has_record) = oneshot::channel();
+        let host = self.host.clone();
+        let mut writing = in_background(
+            async move { update.write(&host, &resource, permit, recorded).await }.boxed(),
+        );
+        tokio::select! {
+            biased;
+            outcome = &mut writing => self.on_revision_stored(outcome),
+            _ = tokio::time::timeout(STATUS_PATIENCE, has_record) => self.last_good.writing = Some(writing),
+        }
+    }
+
+    pub(super) fn on_revision_stored(&mut self, outcome: Outcome) {
+        self.observed.unstored = match outcome {
+            Ok(refused) if refused.is_empty() => None,
+            Ok(refused) => {
+                let [own, total] = [MAX_PER_NAMESPACE, MAX_TOTAL].map(format_bytes);
+                let (resource, refused) = (self.desired.borrow().clone(), refused.join(", "));
+                let message = format!(
+                    "the store keeps {own} of modules for a namespace and {total} in total, and has no room for {refused}; a new host needs its source"
+                );
+                self.publish_warning(&resource, "ModuleNotStored", message);
+                None
+            }
+            Err(fault) => {
+                self.last_good.written = None;
+                self.last_good.retry_at = Some(self.host.clock.now().after(RETRY_DELAY));
+                Some((
+                    "RevisionNotStored",
+                    format!(
+                        "a new host could not start from the running revision; the host retries: {}",
+                        fault.message
+                    ),
+                ))
+            }
+        };
+    }
+}
+
+impl Update {
+    /// Writes what the store lacks. Drops `recorded` once the record is current.
+    async fn write(
+        self,
+        host: &HostContext,
+        resource: &Configurator,
+        permit: Option<Permit>,
+        recorded: oneshot::Sender<()>,
+    ) -> Outcome {
+        let (key, kept) = (
+            resource.key(),
+            KeptModules::new(host, &resource.uid().unwrap_or_default()),
+        );
+        // The permit would hold up a hand-over. The fences stop a late write.
+        let fences = Permit::fences_of(permit.as_ref()).to_vec();
+        drop(permit);
+        let policy = host.tenancy.policies.of(&key.namespace);
+        let earlier = kept.records.read().await?.unwrap_or_default();
+        let mut record = Record {
+            seen: self.seen,
+            ..earlier.clone()
+        };
+        add_rejected(&mut record.rejected, self.rejected);
+        let mut exported = None;
+        if let Some((loaded, stable, previous)) = self.running {
+            record
+                .rejected
+                .retain(|rejected| rejected.digest != stable.digest());
+            let mut revision = Revision {
+                generation: loaded.declared.metadata.generation.unwrap_or_default(),
+                spec: loaded.declared.spec.clone(),
+                flows: loaded.flows.clone(),
+                additional: loaded.additional.clone(),
+                stable,
+                previous,
+            };
+            exported = Some(
+                kept.describe(&mut revision, &earlier, &policy.modules)
+                    .await,
+            );
+            record.name = key.to_string();
+            record.created = resource
+                .creation_timestamp()
+                .map_or(0, |time| time.0.as_second());
+            (record.revision, record.canary) = (Some(revision), self.canary);
+        }
+        if record != earlier && record.revision.is_some() {
+            kept.records.write(&record, &fences).await?;
+        }
+        drop(recorded);
+        let has_bytes = |record: &Record| {
+            record
+                .revision
+                .as_ref()
+                .is_some_and(|revision| !revision.sizes().is_empty())
+        };
+        match record
+            .revision
+            .as_ref()
+            .zip(exported)
+            .filter(|_| has_bytes(&record) || has_bytes(&earlier))
+        {
+            Some((revision, exported)) => {
+                kept.store(
+                    (&key.namespace, &policy.modules),
+                    revision,
+                    exported,
+                    &fences,
+                )
+                .await
+            }
+            None => Ok(Vec::new()),
+        }
+    }
+}
