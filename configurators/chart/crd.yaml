@@ -44,6 +44,8 @@ spec:
                       optional: {type: boolean, description: Allows the object or the key to be absent.}
             status:
               type: object
+              # Until the host reports, tools such as `helm install --wait` keep waiting.
+              default: {observedGeneration: -1}
               properties:
                 chart: {type: string, description: The name of the chart.}
                 version: {type: string, description: The version of the chart.}

@@ -365,12 +365,16 @@ fn watch_options(parts: &WorkerParts) -> WatchOptions {
     }
 }
 
-/// Returns a stream of the owners whose store members another client changed, or `None` if the Configurator has no sets. The stream also
-/// evicts idle sets from memory. It keeps the sets of machines, because a phase without an `upkeep` handler could not restore them.
+/// Returns a stream of the owners whose store members another client changed, or whose workloads wait for a new reason. Returns `None` if
+/// the Configurator has no sets. The stream also evicts idle sets from memory. It keeps the sets of machines, because a phase without an
+/// `upkeep` handler could not restore them.
 fn drifts(parts: &WorkerParts) -> Option<BoxStream<'static, ObjectRef>> {
     let (sets, clock) = (parts.context.sets.clone()?, &parts.context.clock);
     let options = parts.configurator.sets.as_ref()?;
     let drifts = sets::poll(sets.clone(), clock.clone(), options.poll_interval);
+    let causes =
+        sets::pod_causes::changes(sets.clone(), parts.context.client.clone(), clock.clone());
+    let drifts = stream::select(drifts, causes);
     if parts.configurator.machine.is_some() {
         return Some(drifts.boxed());
     }

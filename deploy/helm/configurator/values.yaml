@@ -71,7 +71,7 @@ modules:
   configMap: configurator-modules
   volume: {}
 
-# The cache for compiled modules and copies of modules. The default volume is deleted with the Pod. Any other volume needs at least 2.5Gi.
+# The cache for compiled modules and copies of modules. A new Pod works without it. A volume other than the default needs at least 2.5Gi.
 cache:
   volume: {}
 

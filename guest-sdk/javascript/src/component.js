@@ -18,8 +18,11 @@ Error.stackTraceLimit = 32;
 /** The reserved handler that declares the module's features to the host. */
 const FEATURES = { name: 'configurator.dev/features', description: 'fresh-random explicit-random triggers last-tick', view: 'none', accepts: 'one' };
 
-/** Returns the exports that the contract requires, for the handlers that `handlers` declared. */
-export function component(declared) {
+/**
+ * Returns the exports that the contract requires, for the handlers that `handlers` declared. `placeOf` returns `FILE:LINE` for the
+ * innermost frame of a stack that the author wrote.
+ */
+export function component(declared, placeOf = (_stack) => undefined) {
   return {
     describe: () => ({ handlers: [...declared.describe().handlers, FEATURES] }),
     handle(name, wire) {
@@ -29,7 +32,9 @@ export function component(declared) {
       try {
         return wellFormed(settle(declared.call(name, new Input(wire))).toWire());
       } catch (error) {
-        throw wellFormed(failure(error).toWire());
+        const failed = failure(error);
+        const place = failed.uncaughtAt && placeOf(failed.uncaughtAt);
+        throw wellFormed({ ...failed.toWire(), message: place ? `${failed.message} (${place})` : failed.message });
       }
     },
   };

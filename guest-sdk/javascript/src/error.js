@@ -37,7 +37,8 @@ export function failure(thrown) {
     return thrown;
   }
   log.error(thrown instanceof Error ? `${thrown}\n${thrown.stack}` : String(thrown));
-  return new HandlerError(String(thrown));
+  const error = new HandlerError(String(thrown));
+  return thrown instanceof Error ? Object.defineProperty(error, 'uncaughtAt', { value: String(thrown.stack) }) : error;
 }
 
 /** Converts a duration to the contract's format: whole milliseconds, never negative. */

@@ -36,7 +36,8 @@ class Handler:
         try:
             output: wire.HandlerOutput = well_formed(handlers.call(handler, Input(input)).to_wire())
         except HandlerError as error:
-            raise Err(well_formed(error.to_wire())) from error
+            placed = error.with_place() if isinstance(error, handlers._Uncaught) else error
+            raise Err(well_formed(placed.to_wire())) from error
         return output
 
 

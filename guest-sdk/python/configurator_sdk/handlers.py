@@ -1,6 +1,7 @@
 """The handlers of a module."""
 
 import re
+import sys
 import traceback
 from collections.abc import Callable
 from typing import Any, NamedTuple, TypeVar
@@ -95,7 +96,24 @@ def call(name: str, input: Input) -> Output:
         if isinstance(error, ModuleNotFoundError):
             error.add_note("Import it at the top of your file, so that the build includes it.")
         log.error(_traceback())
-        raise HandlerError(f"{type(error).__name__}: {error}") from error
+        raise _Uncaught(f"{type(error).__name__}: {error}") from error
+
+
+class _Uncaught(HandlerError):
+    """Stands for the exception that is its cause."""
+
+    def with_place(self) -> HandlerError:
+        """Adds the last line of the author's files that the exception passed. Those share their folder with the handler."""
+        places = [
+            (re.split(r"^(/\d+/)", frame.f_code.co_filename)[-2:], line)
+            for frame, line in traceback.walk_tb(self.__cause__.__traceback__ if self.__cause__ else None)
+            if frame.f_globals.get("__name__", "").partition(".")[0] not in _LIBRARIES
+        ]
+        own = [f"{path[-1]}:{line}" for path, line in places if path[:-1] == places[0][0][:-1]]
+        return HandlerError(f"{self.message} ({own[-1]})") if own else self
+
+
+_LIBRARIES = sys.stdlib_module_names | {"configurator_sdk", "_configurator_interpreter"}
 
 
 def _traceback() -> str:

@@ -2,6 +2,7 @@
 
 mod args;
 mod components;
+mod pod_volume;
 mod presence;
 mod refusals;
 mod startup;

@@ -16,6 +16,8 @@ pub(crate) struct Remarks {
     /// The message or reason of the condition `configurator.dev/Ready`, unless it is true.
     pub obstacle: Option<String>,
     pub warnings: Vec<String>,
+    /// The chart, its version and the revision, if the object is a release.
+    pub release: Option<String>,
 }
 
 impl Remarks {
@@ -37,7 +39,17 @@ impl Remarks {
         });
         let warnings = items("/status/warnings").filter_map(Value::as_str);
         let short = |remark: &str| shortened(remark, MAX_LENGTH);
+        let (chart, version) = (
+            text(object, "/status/chart"),
+            text(object, "/status/version"),
+        );
+        let revision = object
+            .pointer("/status/revision")
+            .and_then(Value::as_u64)
+            .filter(|_| !chart.is_empty());
         Self {
+            release: revision
+                .map(|revision| short(&format!("chart {chart} {version} · revision {revision}"))),
             obstacle: obstacle.map(short),
             warnings: warnings.take(MAX_WARNINGS).map(short).collect(),
         }
@@ -49,6 +61,16 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn a_release_has_a_chart_and_a_revision() {
+        let release = |status| Remarks::of(&json!({"status": status})).release;
+        assert_eq!(
+            release(json!({"chart": "redis", "version": "1.2.0", "revision": 3})).unwrap(),
+            "chart redis 1.2.0 · revision 3"
+        );
+        assert_eq!(release(json!({"revision": 3})), None);
+    }
 
     #[test]
     fn only_a_closed_gate_is_an_obstacle() {

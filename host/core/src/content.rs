@@ -3,8 +3,8 @@
 use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
 
-use crate::field_manager;
 use crate::request::ObjectRef;
+use crate::{field_manager, unreported};
 
 /// The digest of an object's content. It excludes `managedFields`, `resourceVersion`, `generation` and the fields that the Configurator's
 /// own managers wrote. An unchanged digest starts no run.
@@ -19,6 +19,12 @@ impl ContentDigest {
     /// it.
     #[must_use]
     pub fn of(object: &Value, managed_fields: Option<&Value>, configurator: &ObjectRef) -> Self {
+        if unreported::has_default(object) {
+            // The first status of a run replaces the default, which must not look like another client's change.
+            let mut object = object.clone();
+            unreported::remove(&mut object);
+            return Self::of(&object, managed_fields, configurator);
+        }
         let manager = field_manager::of_requests(configurator);
         let owned = own_fields(managed_fields, &manager);
         let mut hash = Sha256::new();

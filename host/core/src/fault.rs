@@ -227,6 +227,16 @@ impl Fault {
         }
     }
 
+    /// Describes the fault for a person. It starts with the kind only if that says what happened.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn describe(&self) -> String {
+        match self.kind {
+            FaultKind::ResourceGeneric | FaultKind::RetryExceedLimit => self.message.clone(),
+            _ => self.to_string(),
+        }
+    }
+
     /// Sets the server's status.
     #[must_use]
     pub fn with_status(mut self, status: u16) -> Self {

@@ -12,12 +12,16 @@ pub mod deletion;
 pub mod entry;
 mod explain;
 pub mod health;
+#[doc(hidden)]
+pub mod labels;
 pub mod member;
 pub mod members;
 pub mod object;
 pub mod observation;
 pub mod order;
 pub mod plan;
+#[doc(hidden)]
+pub mod pod_cause;
 mod positions;
 pub mod removal;
 #[doc(hidden)]

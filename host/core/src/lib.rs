@@ -19,6 +19,8 @@ mod text;
 mod text_or_bytes;
 pub mod time;
 pub mod trigger;
+#[doc(hidden)]
+pub mod unreported;
 
 pub mod authorization;
 pub mod backoff;

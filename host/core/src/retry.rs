@@ -102,7 +102,10 @@ pub fn decide(
 #[must_use]
 pub(crate) fn exhausted(failure: Failure, failures: u32) -> Failure {
     let attempts = counted(failures, "attempt");
-    let message = format!("still failing after {attempts}: {}", failure.fault);
+    let message = format!(
+        "still failing after {attempts}: {}",
+        failure.fault.describe()
+    );
     Failure {
         fault: Fault {
             kind: FaultKind::RetryExceedLimit,

@@ -98,3 +98,23 @@ async fn a_call_that_needs_the_memory_of_a_suspended_one_lets_it_finish() {
     assert_reaches_its_deadline(spin(&runtime, 1, 150, 600, no_log())).await;
     assert_reaches_its_deadline(first).await;
 }
+
+#[tokio::test]
+async fn a_team_that_loops_in_all_turns_and_memory_gives_way_to_another() {
+    let runtime = GuestRuntime::new(GuestOptions {
+        parallel_long_calls: 7,
+        memory: MEMORY,
+        ..GuestOptions::default()
+    })
+    .unwrap();
+    let loops = Vec::from_iter((0..8).map(|_| spin(&runtime, 0, 300_000, 140, no_log())));
+    while runtime.memory().reserved() < MEMORY / 8 * 7 {
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
+    let other = assert_reaches_its_deadline(spin(&runtime, 1, 150, 700, no_log()));
+    tokio::time::timeout(Duration::from_secs(100), other)
+        .await
+        .unwrap();
+    assert!(!loops.iter().any(JoinHandle::is_finished));
+    loops.iter().for_each(JoinHandle::abort);
+}

@@ -46,6 +46,7 @@ impl<'de, K: Resource<DynamicType = ()> + DeserializeOwned> Deserialize<'de> for
 }
 
 fn read<K: Resource<DynamicType = ()> + DeserializeOwned>(mut object: Value) -> Result<K, String> {
+    configurator_core::unreported::remove(&mut object);
     let mut first_error = None;
     // The last attempts drop the spec, drop the status, and read the rest.
     for attempt in 0..MAX_DROPPED_FIELDS + 3 {

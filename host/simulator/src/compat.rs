@@ -1,5 +1,6 @@
 //! Runs the scenarios of release 0.0.1. A scenario counts as old while its Configurator has the old form.
 
+pub(crate) mod framing;
 pub(crate) mod golden;
 
 use std::path::Path;

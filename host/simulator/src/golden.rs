@@ -10,7 +10,7 @@ use similar::TextDiff;
 
 use crate::SimulatorError;
 use crate::changes::{Change, changes};
-use crate::compat::{Converter, golden::without_wording};
+use crate::compat::{Converter, framing::without_framing, golden::without_wording};
 use crate::files::malformed;
 use crate::outcome::Outcome;
 use crate::scenario::Scenario;
@@ -151,10 +151,14 @@ impl GoldenFile {
             return self.accepted.clone();
         }
         // The reader turns `1.0` into `1`.
-        as_released(
-            &self.accepted,
-            configurator_yaml::from_slice(text.as_bytes()).unwrap_or_else(|_| text.as_str().into()),
-        )
+        let actual =
+            configurator_yaml::from_slice(text.as_bytes()).unwrap_or_else(|_| text.as_str().into());
+        let actual = as_released(&self.accepted, actual);
+        let accepted = without_framing(self.accepted.clone());
+        match as_released(&accepted, without_framing(actual.clone())) == accepted {
+            true => self.accepted.clone(),
+            false => actual,
+        }
     }
 
     fn render(&self, outcome: &Outcome) -> Result<String, SimulatorError> {

@@ -454,6 +454,37 @@ impl Permissions {
         }
     }
 
+    /// Grants what the host needs to tell why a workload of a set is not ready. The host also works without it.
+    #[doc(hidden)]
+    pub fn grant_pod_causes(&mut self, configurator: &Configurator) {
+        let rules = configurator
+            .capabilities
+            .kubernetes
+            .iter()
+            .filter(|_| configurator.sets.is_some());
+        for rule in rules.filter(|rule| {
+            rule.verbs.contains(&KubernetesVerb::Apply) && rule.subresources.is_empty()
+        }) {
+            let has = |names: &[&str]| {
+                rule.resources.iter().any(|resource| {
+                    names
+                        .iter()
+                        .any(|name| configurator_core::glob::matches(resource, name))
+                })
+            };
+            let needs_events = has(&["statefulsets", "daemonsets", "jobs"]);
+            let needs_pods = needs_events || has(&["deployments", "replicasets"]);
+            for scope in Self::default().scopes("", "", &rule.namespaces) {
+                for (resource, _) in [("pods", needs_pods), ("events", needs_events)]
+                    .iter()
+                    .filter(|(_, is_needed)| *is_needed)
+                {
+                    self.grant(&scope, "", resource, &[], &["list"]);
+                }
+            }
+        }
+    }
+
     /// Grants the permission to write the annotation by which the host recognizes a restored object. The host also works without it.
     #[doc(hidden)]
     pub fn grant_marks(&mut self, configurator: &Configurator, watched: &WatchedResource) {

@@ -29,13 +29,21 @@ struct Guard<'a>(&'a CurrentCalls, Arc<CallMeter>);
 
 impl Drop for Guard<'_> {
     fn drop(&mut self) {
-        self.0.0.lock().calls.retain(|call| !Arc::ptr_eq(&call.meter, &self.1));
+        self.0
+            .0
+            .lock()
+            .calls
+            .retain(|call| !Arc::ptr_eq(&call.meter, &self.1));
     }
 }
 
 impl CurrentCalls {
     /// Lists a call while it lasts. Never returns if the worker has canceled the run meanwhile.
-    pub(crate) async fn during<T>(&self, call: CallInProgress, calling: impl Future<Output = T>) -> T {
+    pub(crate) async fn during<T>(
+        &self,
+        call: CallInProgress,
+        calling: impl Future<Output = T>,
+    ) -> T {
         let guard = Guard(self, call.meter.clone());
         self.0.lock().calls.push(call);
         let output = calling.await;

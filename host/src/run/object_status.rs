@@ -230,7 +230,7 @@ impl RunContext {
     /// Returns whether the object has no status. A restore can keep the field managers of a status that it drops.
     async fn lacks_status(&self, member: &RunMember) -> bool {
         let live = Box::pin(self.read_watched(&member.key, &member.uid)).await;
-        matches!(live, Ok(Some(live)) if live.data.get("status").is_none())
+        matches!(live, Ok(Some(live)) if configurator_core::unreported::status(&live.data).is_none())
     }
 
     /// Checks that the API serves the status of the watched kind. A server names the object in its 404 even if it does not.

@@ -47,7 +47,7 @@ impl Progress {
     pub(crate) fn of(end: &RunEnd, attempts: u32, context: &RunContext, uid: &str) -> Self {
         match (end, end.failure()) {
             (RunEnd::Finished(Finish::Failed { failure, .. }), _) => {
-                Self::Failed(failure.fault.to_string())
+                Self::Failed(failure.fault.describe())
             }
             (_, Some(failure)) => Self::Retrying(
                 Box::new(failure.clone()),
@@ -227,7 +227,7 @@ impl RunContext {
             && failure.reaction == Reaction::Fail
             && failure.request_name.is_empty();
         if is_first && !is_step {
-            let message = format!("the host retries after {}", failure.fault);
+            let message = format!("the host retries after {}", failure.fault.describe());
             self.publisher.publish(
                 HostEvent::warning(
                     Subject::watched(configurator, key, uid),

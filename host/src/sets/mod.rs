@@ -39,6 +39,7 @@ mod owner;
 mod owner_references;
 mod permissions;
 mod planning;
+pub(crate) mod pod_causes;
 mod policy;
 mod pre_terminate;
 mod preview;

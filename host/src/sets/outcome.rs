@@ -6,6 +6,7 @@
 use configurator_core::desired::check::CheckedSet;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::deletion::{Deletion, DeletionState};
+use configurator_core::graph::labels::hook_name;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::members::Members;
 use configurator_core::graph::plan::{EntryState, Plan, SetState};
@@ -93,7 +94,11 @@ fn end_of_plan(plan: &Plan, checked: &CheckedSet, change: &str, members: &Member
         SetState::Failed => {
             let entries = checked.graph.entries().iter().zip(&plan.entries);
             let failed = entries.filter_map(|(entry, state)| match state {
-                EntryState::Failed(reason) => Some(format!("entry {:?}: {reason}", entry.name)),
+                EntryState::Failed(reason) => {
+                    let name =
+                        hook_name(&entry.name).unwrap_or_else(|| format!("entry {:?}", entry.name));
+                    Some(format!("{name}: {reason}"))
+                }
                 _ => None,
             });
             let removals = plan.removals.iter();

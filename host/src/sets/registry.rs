@@ -43,6 +43,7 @@ pub(crate) struct Sets {
     pub(super) metrics: SetMetrics,
     pub(super) stores: Stores,
     pub(super) cache: Option<MemberCache>,
+    pub(super) pod_causes: super::pod_causes::PodCauses,
     /// True if every event of a member object needs a run, even if no plan depends on it.
     reports_every_change: AtomicBool,
     state: Mutex<RegistryState>,
@@ -231,6 +232,7 @@ impl Sets {
             stores,
             metrics,
             cache: None,
+            pod_causes: Default::default(),
             reports_every_change: AtomicBool::new(reports_every_change),
             state: Mutex::default(),
             facts: Part::detached(),
@@ -321,6 +323,11 @@ impl Sets {
 
     pub(super) fn is_orphaning(&self, uid: &str) -> bool {
         self.facts.get(uid).is_orphaning
+    }
+
+    /// Returns whether this host has the set of an owner, in any form.
+    pub(super) fn knows(&self, uid: &str) -> bool {
+        self.state().sets.contains_key(uid)
     }
 
     /// Inspects the set of an owner. Returns `None` if the set is not in memory, or a run has it.

@@ -6,6 +6,7 @@ use configurator_core::desired::{DesiredEntry, DesiredSet};
 use configurator_core::graph::Graph;
 use configurator_core::graph::deletion::{DeletionInput, DeletionState, TerminationPolicy, delete};
 use configurator_core::graph::entry::OnExisting;
+use configurator_core::graph::labels::hook_of;
 use configurator_core::graph::members::Members;
 use configurator_core::graph::observation::{Presence, Rejection, RejectionKind};
 use configurator_core::graph::plan::{EntryState, Plan, PlanInput, SetState, plan};
@@ -22,13 +23,14 @@ pub(super) fn is_gate(entry: &DesiredEntry) -> bool {
     is_transient(&entry.name) && entry.ready_when.is_none()
 }
 
-/// Describes the hook of a chart that starts when the other members are ready. Its entry has a name such as
-/// `transient#1 post-install Job.batch shop/seed`.
+/// Describes the hook of a chart that starts when the other members are ready.
 pub(super) fn held_back_hook(set: &LiveSet) -> Option<String> {
     let checked = &set.desired.as_ref()?.checked;
     let mut entries = checked.set.entries.iter().zip(checked.graph.entries());
     let (entry, node) = entries.find(|(entry, _)| is_gate(entry))?;
-    let event = (entry.name.split(' ').nth(1)).filter(|event| event.starts_with("post-"))?;
+    let event = (hook_of(&entry.name))
+        .filter(|(event, _)| event.starts_with("post-"))?
+        .0;
     let is_absent = set.members.get(&node.key)?.observation.found == Presence::Absent;
     is_absent.then(|| format!("{event} hook {}", node.key))
 }

@@ -10,7 +10,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use configurator_core::desired::replacement::Purpose;
 use configurator_core::fault::Fault;
-use configurator_core::graph::plan::Action;
+use configurator_core::graph::plan::{Action, SetState};
 use configurator_core::run::Run;
 
 use super::actions::{MemberActions, PreparedAction, PreparedStep};
@@ -48,6 +48,7 @@ pub(super) struct Attempt<'a> {
     sets: &'a Sets,
     clock: &'a SharedClock,
     redactor: &'a Arc<Redactor>,
+    client: &'a kube::Client,
     yields: bool,
     journal: Option<&'a Journal>,
     storage: SetStorage<'a>,
@@ -65,6 +66,7 @@ impl<'a> Attempt<'a> {
             sets: context.sets,
             clock: context.clock,
             redactor: context.redactor,
+            client: context.client,
             yields: context.yields,
             journal: context.journal,
             storage: SetStorage::new(context),
@@ -163,6 +165,18 @@ impl<'a> Attempt<'a> {
                     && Box::pin(actions.remove_owner_references(set, exposed)).await?
                 {
                     continue;
+                }
+                match &mut planned.state {
+                    PlannedState::Desired(plan, checked, _) if plan.state != SetState::Ready => {
+                        Box::pin(self.sets.pod_causes.explain(
+                            self.client,
+                            set,
+                            (plan, &checked.graph),
+                            self.clock.now(),
+                        ))
+                        .await;
+                    }
+                    _ => self.sets.pod_causes.forget(&set.stored.owner.uid),
                 }
                 let (mut end, mut status) = outcome_and_status(&planned.state, &set.members);
                 if let (AttemptEnd::Waiting(wake_at), Goal::Desired(..)) = (&mut end, goal) {

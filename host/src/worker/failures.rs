@@ -63,7 +63,7 @@ impl Worker {
         let event = HostEvent::warning(
             Subject::watched(&configurator, key, &uid),
             reason,
-            failure.fault.to_string(),
+            failure.fault.describe(),
         );
         // Early resyncs keep a series open, which would show its first message forever.
         context.publisher.publish(if configurator.retry.recovers {

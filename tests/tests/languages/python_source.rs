@@ -151,6 +151,16 @@ fn mistakes_fail_the_load_with_their_file_and_line() {
 }
 
 #[test]
+fn an_exception_names_the_authors_innermost_line() {
+    let runtime = GuestRuntime::new(crate::options()).unwrap();
+    let main = format!("{SDK}\nimport b\n@handler('root')\ndef root(input): b.parse()");
+    let helper = "import json\ndef parse():\n  json.loads('')";
+    let module = load(&runtime, &[("a.py", &main), ("b.py", helper)]).unwrap();
+    let error = call(&runtime, &module, "root", 1).unwrap_err();
+    assert!(error.contains("(char 0) (b.py:3)\n"), "{error}");
+}
+
+#[test]
 fn top_level_code_gives_every_call_the_same_values() {
     let runtime = GuestRuntime::new(crate::options()).unwrap();
     let text = format!(

@@ -48,7 +48,7 @@ pack() { configurator pack -f configurator.yaml "$@"; }
 pack > ../before.yaml
 echo secret > chart/private.txt
 pack | cmp - ../before.yaml
-sed -n 's/^ *chart.tgz: //p' ../before.yaml | tr -d '"' | base64 -d > ../chart.tgz
+sed -n '/^ *chart.tgz: >-/{n;s/ //gp;}' ../before.yaml | base64 -d > ../chart.tgz
 tar -tzf ../chart.tgz | grep -x chart/values.yaml
 grep "digest: \"\?sha256:$(sha256sum ../chart.tgz | cut -c1-64)" ../before.yaml
 configurator validate ../before.yaml

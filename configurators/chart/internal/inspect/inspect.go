@@ -36,6 +36,8 @@ type report struct {
 	Objects       int           `json:"objects"`
 	Size          int           `json:"size"`
 	Prerequisites prerequisites `json:"prerequisites"`
+	// Keys is true if a template may generate a private key, which can take a minute.
+	Keys bool `json:"keys,omitempty"`
 	Warnings      []string      `json:"warnings,omitempty"`
 }
 
@@ -84,7 +86,7 @@ func inspect(chart *archive.Chart, sample request) (*report, error) {
 	if result.Needs, result.Namespaces, err = s.needs(known); err != nil {
 		return nil, err
 	}
-	result.Mentions = mentions(loaded, known)
+	result.Mentions, result.Keys = mentions(loaded, known), generatesKeys(loaded)
 	for _, objects := range s.manifests {
 		text, err := json.Marshal(objects)
 		if err != nil {

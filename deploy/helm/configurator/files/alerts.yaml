@@ -57,7 +57,7 @@ groups:
       - alert: ConfiguratorDependencyFailing
         expr: >-
           max by (configurator_namespace, configurator, type, reason) (configurator_condition{job="configurator", status="False", reason!="RolledBack",
-          type=~"ModuleLoaded|Watching|StoresAvailable|ServersAvailable|SourceAvailable|WebhooksReady|StateKeyIntact|HostsHealthy"}) > 0
+          type=~"ModuleLoaded|Watching|StoresAvailable|ServersAvailable|SourceAvailable|WebhooksReady|StateKeyIntact|RevisionStored|HostsHealthy"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -22,6 +22,8 @@ spec:
                 image: {type: string}
             status:
               type: object
+              # Until the host reports, tools such as `helm install --wait` keep waiting.
+              default: {observedGeneration: -1}
               properties:
                 observedGeneration: {type: integer}
                 conditions:

@@ -26,6 +26,8 @@ spec:
             # The host stores the progress of the machine here.
             status:
               type: object
+              # Until the host reports, tools such as `helm install --wait` keep waiting.
+              default: {observedGeneration: -1}
               properties:
                 phase: {type: string}
                 state: {type: object, x-kubernetes-preserve-unknown-fields: true}

@@ -18,7 +18,8 @@ type App struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	Spec   AppSpec   `json:"spec"`
+	Spec AppSpec `json:"spec"`
+	// +kubebuilder:default={observedGeneration: -1}
 	Status AppStatus `json:"status,omitempty"`
 }
 

@@ -25,6 +25,8 @@ def structural(schema: dict[str, Any]) -> dict[str, Any]:
 
 root = structural(build_json_schema(App, plugins=[DocstringDescriptionPlugin()]).to_dict())
 root["properties"]["status"]["properties"]["conditions"] |= {"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["type"]}
+# Until the host reports, tools such as `helm install --wait` keep waiting.
+root["properties"]["status"]["default"] = {"observedGeneration": -1}
 version = {"name": "v1", "served": True, "storage": True, "subresources": {"status": {}}, "schema": {"openAPIV3Schema": root}}
 crd = {
     "apiVersion": "apiextensions.k8s.io/v1",

@@ -6,6 +6,8 @@ import { z } from 'zod';
 import { AppSchema } from './app.js';
 
 const openAPIV3Schema = z.toJSONSchema(AppSchema, { target: 'openapi-3.0', io: 'input' });
+// Until the host reports, tools such as `helm install --wait` keep waiting.
+Object.assign(openAPIV3Schema.properties?.status ?? {}, { default: { observedGeneration: -1 } });
 const crd = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',

@@ -55,7 +55,7 @@ export default function interpreter(modules, helpers, log) {
       if (typeof declared?.describe !== 'function' || typeof declared.call !== 'function') {
         throw EXPORT_HANDLERS;
       }
-      started = component(declared);
+      started = component(declared, (/** @type {string} */ stack) => positions.ofStack(stack));
     } catch (error) {
       const thrownAt = error instanceof Error && positions.ofStack(String(error.stack));
       throw `${thrownAt || positions.ofText(runtime.line, 0)}: ${textOf(error)}`;

@@ -23,6 +23,8 @@ const CRYPTO = 'configurator-sdk/install-crypto';
 const TRY_READ = '__configuratorTryRead';
 const CACHED_READS = `import { tryRead } from 'configurator:handler/cached-reads@0.1.0'; globalThis.${TRY_READ} = tryRead;`;
 const LOG = '(level, message, fields) => host.log(level, __locate(message), fields)';
+/** Finds the innermost frame outside the SDK, which is the folder `sdk` of a project or a package. */
+const PLACE_OF = String.raw`(stack) => __locate(stack).match(/[^\s()]+\.[cm]?[jt]sx?:\d+/g)?.find((place) => !/(sdk|javascript)\/src\//.test(place))`;
 const SDK = 'configurator-sdk';
 const HOST_MODULES = ['configurator:*', 'wasi:*'];
 const HOST_IMPORT = /^import [^;]*"(?:configurator|wasi):[^"]*";$/gm;
@@ -96,7 +98,7 @@ ${epilogue}
 function moduleEntry() {
   return `import handlers from ${JSON.stringify(main)};
 connect(${LOG});
-__handler = component(handlers);`;
+__handler = component(handlers, ${PLACE_OF});`;
 }
 
 /** Returns code that starts the interpreter with every entry point of the SDK. */

@@ -54,6 +54,15 @@ impl Operator<'_> {
             .max(USUAL_MEMORY_MIB)
     }
 
+    /// Leaves room for a slower processor and for larger values, and two minutes for RSA keys.
+    fn deadline_seconds(&self) -> u64 {
+        let renders = (self.report.cpu_time * 5)
+            .as_secs()
+            .max(1)
+            .next_multiple_of(30);
+        renders + if self.report.keys { 120 } else { 0 }
+    }
+
     fn definition(&self) -> Result<Value> {
         let mut definition: Value = configurator_yaml::from_str(EXAMPLE_CRD)?;
         let names = json!({
@@ -97,7 +106,7 @@ spec:
   cache: {{reads: true, dependencies: true}}
   statusConditions: true
   # Each RSA key takes many seconds, and the Secrets of a Helm release are large.
-  limits: {{deadline: 5m, memory: {memory}Mi, inputSize: {size}Mi, outputSize: {size}Mi}}
+  limits: {{deadline: {deadline}s, memory: {memory}Mi, inputSize: {size}Mi, outputSize: {size}Mi}}
   capabilities:
     # The record of each release
     secretstore:
@@ -116,6 +125,7 @@ spec:
             skip_hooks = list(&report.skip_hooks),
             entries = report.objects.saturating_mul(4).clamp(1000, 20_000),
             memory = self.memory_mib(),
+            deadline = self.deadline_seconds(),
             size = (4 * (report.size >> 20)).max(32),
             rules = rules::lines(report).join("\n      "),
         )

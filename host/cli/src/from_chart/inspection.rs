@@ -38,6 +38,11 @@ pub(super) struct Report {
     /// The bytes of memory that all renders of the inspection needed together.
     #[serde(skip)]
     pub memory_peak: u64,
+    /// The CPU time of those renders.
+    #[serde(skip)]
+    pub cpu_time: Duration,
+    /// True if a template may generate a private key.
+    pub keys: bool,
 }
 
 pub(super) fn inspect(
@@ -79,6 +84,7 @@ pub(super) fn inspect(
         .context("the handler inspect returned no report")?;
     Ok(Report {
         memory_peak: call.cost.memory_peak,
+        cpu_time: call.cost.cpu_time,
         ..report.read()?
     })
 }

@@ -68,7 +68,9 @@ pub(super) fn builder(
             time: Duration::from_secs(settings.compile_seconds),
         },
     });
-    guest.module_cache = settings.module_cache.clone().or_else(user_cache::modules);
+    let cache = settings.module_cache.clone().or_else(user_cache::modules);
+    guest.module_cache =
+        cache.and_then(|folder| super::pod_volume::usable(folder, settings.in_cluster));
     let builder = Host::builder()
         .client(cluster)
         .guest_options(guest)
@@ -168,6 +170,7 @@ pub(super) fn module_sources(
         .policy(policy);
     let folder = settings.module_copies.clone();
     let folder = folder.or_else(|| Some(user_folder("XDG_CACHE_HOME", ".cache")?.join("copies")));
+    let folder = folder.and_then(|folder| super::pod_volume::usable(folder, settings.in_cluster));
     let copies = folder.map(|folder| ModuleCopies::open(folder, DEFAULT_COPIES_SIZE));
     match copies {
         Some(Ok(copies)) => {

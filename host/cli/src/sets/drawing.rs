@@ -184,7 +184,8 @@ impl<'a> Line<'a> {
             "Deleting" => (WAITING, "−"),
             _ => (WAITING, "▶"),
         };
-        let (object, entry) = (Escaped(self.object), Escaped(self.entry));
+        let caption = configurator_core::graph::labels::caption(self.entry);
+        let (object, entry) = (Escaped(self.object), Escaped(&caption));
         let _ = write!(
             text,
             "{indent}{style}{mark}{style:#} {object}  {FAINT}{entry}{FAINT:#}"

@@ -1,6 +1,7 @@
 //! The page of a member of a set. The console reads the member with the user's client, and does not keep it.
 
 use configurator_core::field_manager;
+use configurator_core::graph::labels::hook_of;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::partition::strip_partition;
 use configurator_core::request::ObjectRef;
@@ -97,7 +98,10 @@ pub(super) async fn page(
     let tone = reader.reported(set::tone(&status.state));
     Ok(Page {
         title: name.to_owned(),
-        subtitle: format!("Entry {} in the set of {}", status.entry, set.spec.owner),
+        subtitle: match hook_of(&status.entry) {
+            Some((event, _)) => format!("A {event} hook of {}", set.spec.owner),
+            None => format!("Entry {} in the set of {}", status.entry, set.spec.owner),
+        },
         badge: tone.badge(&status.state),
         body: html! {
             @if !status.reason.is_empty() { div class={ "banner " (tone) } { (tone.icon()) p { (status.reason) } } }

@@ -37,6 +37,9 @@ pub(super) async fn page(
                 "{} in {}",
                 watched.resource.kind, watched.resource.api_version
             );
+            if let Some(release) = &current.remarks.release {
+                page.subtitle = format!("{} · {release}", page.subtitle);
+            }
             if let Some(Err(reason)) = &current.state {
                 reader.report_gap(format!("The console cannot read the state: {reason}."));
             }

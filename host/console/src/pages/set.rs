@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use configurator_core::graph::labels::{caption, hook_name};
 use configurator_host::resource::object_set::{MAX_LISTED_MEMBERS, MemberStatus, ObjectSet};
 use maud::{Markup, html};
 
@@ -51,7 +52,7 @@ pub(super) fn set(reader: &Reader, set: &ObjectSet) -> Markup {
         &rows,
         |row| {
             html! {
-                td.name { a href=(link(set, row)) { (row.object) } small { (row.entry) } }
+                td.name { a href=(link(set, row)) { (row.object) } small { (caption(&row.entry)) } }
                 td { (reader.reported(tone(&row.state)).badge(&row.state)) }
                 td.message { (row.reason) }
             }
@@ -154,7 +155,10 @@ fn vertex(reader: &Reader, set: &ObjectSet, member: &MemberStatus) -> Vertex {
             .trim_start_matches(member.object.as_str())
             .trim_start_matches([' ', ':'])
             .to_owned(),
-        (blocker, _) => format!("waits for {blocker}"),
+        (blocker, _) => format!(
+            "waits for {}",
+            hook_name(blocker).as_deref().unwrap_or(blocker)
+        ),
     };
     Vertex {
         id: member.object.clone(),

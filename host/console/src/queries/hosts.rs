@@ -161,6 +161,8 @@ pub fn report<'a>(
     observed_generation: Option<i64>,
     hosts: Vec<&'a str>,
 ) -> Report<'a> {
+    let observed_generation =
+        observed_generation.filter(|seen| *seen != configurator_core::unreported::GENERATION);
     // Hosts do not add their names during a deletion.
     let is_named = (observed_generation.is_some() || !hosts.is_empty())
         && metadata.deletion_timestamp.is_none();

@@ -1,6 +1,9 @@
 //! Human-readable reasons why an entry of a [desired set](crate::desired) is not ready.
 
+use std::borrow::Cow;
+
 use super::Graph;
+use super::labels::hook_name;
 use super::members::Members;
 use super::plan::{EntryState, Plan};
 use super::removal::RemovalState;
@@ -44,11 +47,12 @@ impl Plan {
         for _ in 0..=self.entries.len() {
             let reason = match self.entries.get(index)? {
                 EntryState::Blocked { by } => {
-                    let name = graph.entries().get(*by)?.name.as_str();
+                    let name = &graph.entries().get(*by)?.name;
+                    let name = hook_name(name).map_or(Cow::Borrowed(name.as_str()), Cow::Owned);
                     if names.len() == MAX_NAMES {
                         names.pop();
                         if let Some(last) = names.last_mut() {
-                            *last = "…";
+                            *last = "…".into();
                         }
                     }
                     names.push(name);

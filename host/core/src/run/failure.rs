@@ -3,7 +3,7 @@
 //! A *leaf* is a handler node in a machine's phase. An *entry* is one invocation of that handler, including all attempts.
 
 use super::identity::jitter;
-use super::{Finish, Pause, Run, Step};
+use super::{Chain, Finish, Pause, Run, Step};
 use crate::fault::{Fault, FaultKind, Reaction};
 use crate::handler::{CallFault, HandlerError};
 use crate::machine::event::LeafFailure;
@@ -121,10 +121,18 @@ impl Run {
                 retry_after: error.retry_after,
             });
         }
-        let message = match self.pipeline {
-            // `handle_failure` adds the name of the step to the message.
-            Some(_) => fault.to_string(),
-            None => format!("phase {:?}: {fault}", self.phase()),
+        let happened = match fault {
+            CallFault::Handler(error) if !error.message.is_empty() => error.to_string(),
+            fault => fault.to_string(),
+        };
+        // `handle_failure` adds the name of a pipeline's step.
+        let is_obvious = self.pipeline.is_some()
+            || self.chain() == Chain::Phases
+                && self.leaf.is_none()
+                && self.configurator().phases.len() == 1;
+        let message = match is_obvious {
+            true => happened,
+            false => format!("{happened} (phase {:?})", self.phase()),
         };
         let is_caused_by_module = !matches!(fault, CallFault::Host { .. });
         let fault = Fault::new(FaultKind::ResourceGeneric, message).with_retry_after(retry_after);

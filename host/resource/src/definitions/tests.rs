@@ -23,6 +23,12 @@ fn the_embedded_definitions_match_the_types() {
         object_set(),
     ]);
     normalize_integers(&mut definitions);
+    // Without a status, kstatus takes a new Configurator for healthy.
+    for index in 0..2 {
+        let schema = &mut definitions[index]["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
+        schema["properties"]["status"]["default"] =
+            json!({"observedGeneration": configurator_core::unreported::GENERATION});
+    }
     expect_file!["generated.json"].assert_eq(&format!("{definitions:#}\n"));
 }
 

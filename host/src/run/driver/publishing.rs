@@ -188,7 +188,7 @@ impl Driver {
             let is_last = failure.reaction != Reaction::Park
                 && attempts >= self.run.configurator().retry.max_attempts;
             let progress = match is_last || failure.reaction == Reaction::Fail {
-                true => Progress::Failed(failure.fault.to_string()),
+                true => Progress::Failed(failure.fault.describe()),
                 false => Progress::Retrying(
                     Box::new(failure.clone()),
                     attempts,

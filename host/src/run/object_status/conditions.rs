@@ -12,9 +12,6 @@ use crate::telemetry::report::verdicts::to_kubernetes_time;
 /// `Ready` from the object, and because it must outlast the attempts that overwrite `Ready`.
 const GATE: &str = "configurator.dev/Ready";
 
-/// The start of every error of a chart. It would fill the column of `kubectl get`.
-const CHART_ERROR: &str = "ResourceGeneric: phase \"release\": the handler returned an error: ";
-
 /// Returns the condition of this type, unless it is true.
 fn unmet<'a>(status: &'a Value, name: &str) -> Option<&'a Value> {
     let mut conditions = items(status, "/conditions").iter();
@@ -81,14 +78,13 @@ pub(super) fn update(
                 },
                 Progress::Waiting(message) => (RECONCILING, "Progressing", message.clone()),
                 Progress::Retrying(failure, ..) => {
-                    (RECONCILING, "Retrying", failure.fault.to_string())
+                    (RECONCILING, "Retrying", failure.fault.describe())
                 }
                 Progress::Restored(message) => {
                     (STALLED, crate::telemetry::report::RESTORED, message.clone())
                 }
                 Progress::Failed(message) => (STALLED, "Failed", message.clone()),
             };
-            let message = message.strip_prefix(CHART_ERROR).unwrap_or(&message);
             let message = String::from_iter(message.chars().take(MAX_MESSAGE));
             conditions.extend([READY, RECONCILING, STALLED].map(|name| {
                 let value = if name == holding { "True" } else { "False" };

@@ -3,9 +3,10 @@
 mod canary;
 mod files;
 mod held;
+mod last_good;
 mod machine;
 mod rejections;
 mod restart;
 mod source_code;
 mod storm;
-mod swap;
+pub mod swap;

@@ -209,7 +209,7 @@ async fn an_edit_swaps_the_module_unless_it_is_broken() -> Result<()> {
         scene.edit(BROKEN).await?;
         scene.until("two", "RunningPrevious", BROKEN).await?;
         let scene = scene.restart().await?;
-        scene.until("two", "ModuleInvalid", BROKEN).await?;
+        scene.until("two", "RunningPrevious", BROKEN).await?;
         scene.swap("three").await?;
         scene.world.stop().await?;
     }
@@ -307,6 +307,30 @@ async fn the_host_follows_the_config_map_of_an_additional_module() -> Result<()>
     scene.until("one", "Running", "Loaded").await?;
     scene.world.apply(&config_map(BROKEN)).await?;
     scene.until("one", "RunningPrevious", BROKEN).await?;
+    let scene = scene.restart().await?;
+    scene.until("one", "RunningPrevious", BROKEN).await?;
+    scene.world.stop().await
+}
+
+#[tokio::test]
+async fn a_stored_text_passes_the_policies_of_today() -> Result<()> {
+    let scene = Scene::start(Form::Inline, |builder| builder).await?;
+    scene
+        .world
+        .apply(&configurator(&json!({"file": "missing.wasm"})))
+        .await?;
+    scene
+        .until("one", "RunningPrevious", "ModuleNotFound")
+        .await?;
+    scene.set_policy(json!({"source": false})).await?;
+    let scene = scene.restart().await?;
+    scene
+        .until("one", "PolicyDenied", "modules.source is false")
+        .await?;
+    scene.set_policy(json!({"source": true})).await?;
+    scene
+        .until("one", "RunningPrevious", "ModuleNotFound")
+        .await?;
     scene.world.stop().await
 }
 

@@ -1,4 +1,5 @@
-//! Breaks each thing that the host depends on, for a tenant with a valid spec and for one whose newest spec is broken.
+//! Breaks each thing that the host depends on, for a tenant with a valid spec and for one whose newest spec is broken. A new Pod with an
+//! empty disk must have the same outcome as the one that has run the earlier spec.
 
 mod installation;
 
@@ -66,18 +67,24 @@ const QUICK_ROWS: usize = 3;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_revoked_grant_stops_its_use_and_is_named() -> Result<()> {
-    check(&ROWS[..QUICK_ROWS]).await
+    check(&ROWS[..QUICK_ROWS], |index| index == 0).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_other_damage_loses_nothing_and_is_named() -> Result<()> {
-    check(&ROWS[QUICK_ROWS..]).await
+async fn every_damage_loses_nothing_and_is_named() -> Result<()> {
+    check(&ROWS, |index| index != 0).await
 }
 
-async fn check(rows: &[Row]) -> Result<()> {
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_damage_has_the_same_outcome_in_the_other_column() -> Result<()> {
+    check(&ROWS, |index| index == 0).await
+}
+
+/// Checks the rows, each either with the first Pod or with a new one.
+async fn check(rows: &[Row], has_new_pod: fn(usize) -> bool) -> Result<()> {
     let mut installation = Installation::start().await?;
     for (index, row) in rows.iter().enumerate() {
-        let checked = check_row(&mut installation, index, *row).await;
+        let checked = check_row(&mut installation, index, *row, has_new_pod(index)).await;
         checked.with_context(|| format!("{row:?}\n{}", installation.log()))?;
     }
     installation.check_secrecy()
@@ -87,12 +94,29 @@ async fn check_row(
     installation: &mut Installation,
     index: usize,
     (damage, words, alert, reason): Row,
+    has_new_pod: bool,
 ) -> Result<()> {
     let alert = format!(r#"alertname="Configurator{alert}", reason=~"{reason}.*""#);
     let members = installation.members();
     installation.break_spec().await?;
+    let is_cached_read = matches!(damage, Rule(_, "serviceaccounts"));
+    let is_revoked = matches!(
+        damage,
+        Rule(ACCOUNT, _) | Rule(_, "impersonate") | Role | PolicyRule(_) | PolicyWebhooks
+    );
+    let is_stopped = is_revoked && !is_cached_read;
+    // A Pod does not start without its token, its certificate or its Leases, so those break afterward.
+    let starts_damaged =
+        is_stopped && !matches!(damage, Rule(_, "configmaps")) || matches!(damage, Module);
+    if has_new_pod && !starts_damaged {
+        installation.replace_pod()?;
+        installation.until_status(TENANTS[1], "RunningPrevious")?;
+    }
     installation.until_silent(&alert)?;
     installation.damage(damage).await?;
+    if has_new_pod && starts_damaged {
+        installation.replace_pod()?;
+    }
     for tenant in TENANTS {
         if let Rule(_, STATUS) = damage {
             // A further object changes the status.
@@ -119,12 +143,6 @@ async fn check_row(
     }
 
     let name = format!("widget-{index}");
-    let is_cached_read = matches!(damage, Rule(_, "serviceaccounts"));
-    let is_stopped = !is_cached_read
-        && matches!(
-            damage,
-            Rule(ACCOUNT, _) | Rule(_, "impersonate") | Role | PolicyRule(_) | PolicyWebhooks
-        );
     let is_refused = matches!(damage, Hosts);
     for tenant in TENANTS {
         if is_cached_read {

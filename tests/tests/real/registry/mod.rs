@@ -5,6 +5,7 @@ mod copies;
 mod fixture;
 mod guard;
 mod hosted;
+mod last_good;
 mod logins;
 pub mod mock_registry;
 mod policies;

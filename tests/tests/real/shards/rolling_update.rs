@@ -133,6 +133,21 @@ async fn a_replica_waits_for_the_module_of_a_served_webhook() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replica_waits_for_any_configurator_that_another_runs() -> Result<()> {
+    let (cluster, old, address) = serving().await?;
+    cluster.kubectl(
+        r#"patch clusterconfigurator widgets --type merge -p {"spec":{"webhooks":null}}"#,
+        "",
+    );
+    let new = Replica::start(&cluster, &cluster.info.kubernetes.token, address)?;
+    new.until_probes(&["widgets, which another host runs", HELD])
+        .await?;
+    old.until("/metrics", &["configurator_shards 1"]).await?;
+    new.provide_module()?;
+    new.until_probes(&[OK]).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_the_first_readiness_needs_leases_and_a_token() -> Result<()> {
     let (cluster, old, address) = serving().await?;
     let grant = async |verbs: &[&str]| {

@@ -8,6 +8,18 @@ use configurator_tests::controlplane::{ConnectionInfo, ControlPlane, ControlPlan
 use configurator_tests::guests;
 use configurator_tests::program::{Program, target_path};
 
+const LOG_IN: &str = r#"
+kubectl create namespace configurator
+kubectl create serviceaccount configurator --namespace configurator
+configurator rbac --cluster-store | kubectl apply --server-side --filename -
+token=$(kubectl create token configurator --namespace configurator)
+kubectl config view --minify --flatten > host.kubeconfig
+export KUBECONFIG=host.kubeconfig
+kubectl config set-credentials host --token "$token"
+kubectl config set-context --current --user host --namespace configurator
+test "$(kubectl auth can-i impersonate serviceaccounts)" = no
+"#;
+
 /// Returns the commands of each step.
 fn steps(page: &str) -> Vec<String> {
     let blocks = page.split("```sh\n").skip(1);
@@ -50,10 +62,10 @@ async fn a_team_gets_its_namespace_in_ten_steps() -> Result<()> {
     ensure!(steps.len() == 10, "{steps:#?}");
     let (install, others) = steps.split_first().context("the page has no steps")?;
     run(install, folder, info)?;
+    // The host has the rights that the chart gives it.
+    run(LOG_IN, folder, info)?;
     let host = Program::new("run")
-        .arg("--kubeconfig")
-        .arg(&info.kubernetes.kubeconfig)
-        .args("--data-dir data")
+        .args("--kubeconfig host.kubeconfig --cluster-store --shards 2")
         .folder(folder)
         .start()?;
     for commands in others {

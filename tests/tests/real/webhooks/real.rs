@@ -340,3 +340,28 @@ async fn a_tenant_loses_the_webhook_of_an_earlier_host_with_its_grant() -> Resul
     cluster.kubectl("delete rolebinding configurator-default -n shop", "");
     until_unregistered(cluster).await
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_host_serves_the_webhook_that_a_denied_edit_has_left() -> Result<()> {
+    let installation = Installation::new("tenant.yaml", "--webhooks --cluster-store").await?;
+    let client = &installation.cluster.client;
+    let start = || {
+        installation
+            .host(installation.address)?
+            .args("--cluster-store")
+            .start()
+    };
+    let host = start()?;
+    let mut tenant = manifest("tenant.yaml")?;
+    apply(client, &policy(true, &["watch", "patch"])).await?;
+    apply(client, &tenant).await?;
+    until_status(client, &tenant, READY).await?;
+    tenant["spec"]["watch"] = json!({"apiVersion": "v1", "kind": "Secret"});
+    apply(client, &tenant).await?;
+    until_status(client, &tenant, "WatchNotAllowed").await?;
+    drop(host);
+    let _host = start()?;
+    until_attempt(client, "shop", json!({"size": 1}), "blue").await?;
+    apply(client, &policy(false, &["watch", "patch"])).await?;
+    until_unregistered(&installation.cluster).await
+}

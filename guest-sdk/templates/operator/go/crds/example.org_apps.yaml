@@ -53,6 +53,8 @@ spec:
             - image
             type: object
           status:
+            default:
+              observedGeneration: -1
             description: AppStatus is the observed state of an App.
             properties:
               conditions:

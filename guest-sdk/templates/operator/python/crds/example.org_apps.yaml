@@ -72,6 +72,8 @@ spec:
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys:
                 - type
+            default:
+              observedGeneration: -1
         required:
         - spec
   # With a second version, requests fail rather than lose fields until spec.webhooks.convert runs.

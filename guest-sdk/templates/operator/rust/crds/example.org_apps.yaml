@@ -32,6 +32,8 @@ spec:
             - image
             type: object
           status:
+            default:
+              observedGeneration: -1
             description: The observed state of an App.
             nullable: true
             properties:

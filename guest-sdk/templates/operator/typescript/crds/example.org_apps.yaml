@@ -73,6 +73,8 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+              default:
+                observedGeneration: -1
           required:
             - spec
           description: An application that runs one image.

@@ -115,6 +115,19 @@ impl Installation {
         self.until_status(TENANTS[1], "RunningPrevious")
     }
 
+    /// Replaces the host with one that has no copies. The next conditions come from the new one.
+    pub fn replace_pod(&mut self) -> Result<()> {
+        let old = self.hosts.last_mut().context("no host")?;
+        old.signal("TERM")?;
+        old.wait_for_exit()?;
+        for tenant in TENANTS {
+            self.kubectl(&format!(r#"patch configurator widgets -n {tenant} --subresource status --type merge -p {{"status":{{"conditions":null}}}}"#));
+        }
+        self.hosts
+            .push(start_host(&self.cluster.info.dir, self.addresses)?);
+        Ok(())
+    }
+
     /// Applies the intact objects that `change` alters.
     async fn alter(&self, change: impl Fn(&mut Value)) -> Result<()> {
         for intact in &self.intact {
@@ -396,6 +409,10 @@ fn start_host(folder: &Path, [listen, metrics]: [SocketAddr; 2]) -> Result<Runni
         .arg(folder)
         .arg("--kubeconfig")
         .arg(folder.join("host.kubeconfig"))
+        .env(
+            "CONFIGURATOR_MODULE_COPIES",
+            tempfile::tempdir_in(folder)?.keep(),
+        )
         .env("CONFIGURATOR_SHARDING__LEASE_SECONDS", "6")
         .env("CONFIGURATOR_WEBHOOKS__CERTIFICATE_SECRET", "issued");
     webhooks::serving(host, listen, listen).start()

@@ -1,0 +1,50 @@
+//! Removes what the host and the SDKs put around the text of a failure. Releases word that differently, and a line number changes with
+//! every edit, so neither counts in a golden file.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+use serde_json::Value;
+
+static FRAMING: LazyLock<Option<Regex>> = LazyLock::new(|| {
+    let before =
+        r#"ResourceGeneric: |RetryExceedLimit: |phase "[^"]*": |the handler returned an error: "#;
+    let after = r#" \(phase "[^"]*"\)| \([^ ()]+\.(py|[cm]?[jt]sx?):\d+\)"#;
+    let hook = r#"entry "transient#(\d+ )?(pre|post)-[a-z]+ [^"]*"|(transient#(\d+ )?)?(pre|post)-[a-z]+ (hook )?[A-Z]\S+ [^ :]+"#;
+    Regex::new(&format!("{before}|{after}|{hook}")).ok()
+});
+
+pub(crate) fn without_framing(mut golden: Value) -> Value {
+    visit(&mut golden);
+    golden
+}
+
+fn visit(value: &mut Value) {
+    match (value, &*FRAMING) {
+        (Value::String(text), Some(framing)) => *text = framing.replace_all(text, "").into_owned(),
+        (Value::Object(fields), _) => fields.values_mut().for_each(visit),
+        (Value::Array(items), _) => items.iter_mut().for_each(visit),
+        _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_text_of_a_failure_counts() {
+        let earlier = r#"ResourceGeneric: phase "a": the handler returned an error: KeyError: 'x'"#;
+        for (current, is_same) in [
+            (r#"KeyError: 'x' (source.py:5) (phase "a")"#, true),
+            ("KeyError: 'x'", true),
+            ("KeyError: 'y'", false),
+        ] {
+            assert_eq!(
+                without_framing(earlier.into()) == without_framing(current.into()),
+                is_same,
+                "{current}"
+            );
+        }
+    }
+}
