@@ -2755,6 +2755,8 @@ spec:
               message: Pods and Nodes cannot own a set, because the host adds no finalizers to them
               rule: "!has(self.sets) || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node'])"
           status:
+            default:
+              observedGeneration: -1
             description: The state of a Configurator, as its hosts report it.
             nullable: true
             properties:
@@ -6200,6 +6202,8 @@ spec:
               message: Pods and Nodes cannot own a set, because the host adds no finalizers to them
               rule: "!has(self.sets) || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node'])"
           status:
+            default:
+              observedGeneration: -1
             description: The state of a Configurator, as its hosts report it.
             nullable: true
             properties:

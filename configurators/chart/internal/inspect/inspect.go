@@ -37,8 +37,8 @@ type report struct {
 	Size          int           `json:"size"`
 	Prerequisites prerequisites `json:"prerequisites"`
 	// Keys is true if a template may generate a private key, which can take a minute.
-	Keys bool `json:"keys,omitempty"`
-	Warnings      []string      `json:"warnings,omitempty"`
+	Keys     bool     `json:"keys,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Inspect is the handler. Its object is a request, and it passes the argument `report`. It reads and writes nothing.
