@@ -75,6 +75,22 @@ pub struct StoreLocation {
     pub folder: Option<PathBuf>,
 }
 
+/// Returns whether a key belongs to a last good revision, which has a Configurator's spec and modules, and nothing about a run.
+#[must_use]
+pub fn is_revision_key(key: &str) -> bool {
+    key.ends_with("/revision/last") || key.starts_with("modules/")
+}
+
+/// Returns the keys below a prefix with their values, except those of last good revisions.
+///
+/// # Errors
+/// Fails if the store cannot be read.
+pub async fn scan_runs(config: &dyn ConfigStore, prefix: &str) -> Result<Vec<(String, String)>> {
+    let mut keys = config.scan(prefix).await?;
+    keys.retain(|(key, _)| !is_revision_key(key));
+    Ok(keys)
+}
+
 /// The servers that a host uses.
 #[derive(Clone)]
 pub struct Servers {

@@ -14,7 +14,7 @@ use configurator_tests::endpoint::Endpoint;
 use configurator_tests::fake_module_source::FakeModuleSource;
 use configurator_tests::guests;
 use configurator_tests::intercepted::{InterceptedStore, Interceptor};
-use configurator_tests::world::{Servers, StoreLocation, World};
+use configurator_tests::world::{Servers, StoreLocation, World, scan_runs};
 use kube::api::DeleteParams;
 use serde_json::{Value, json};
 use tokio::sync::watch;
@@ -185,7 +185,7 @@ async fn crash_without_a_response(is_earlier_release: bool) -> Result<()> {
     endpoint.requests(1).await;
     world.kill().await?;
     // A new instance of the module counts its calls from 0, and time has advanced.
-    let stored = servers.config.scan("effects/").await?;
+    let stored = scan_runs(&*servers.config, "effects/").await?;
     assert_eq!(stored.len(), 3, "{stored:?}");
     assert!(!format!("{stored:?}").contains("secret-at-"), "{stored:?}");
     if is_earlier_release {
@@ -204,13 +204,13 @@ async fn crash_without_a_response(is_earlier_release: bool) -> Result<()> {
     world.settled(&["sender"]).await?;
     assert_eq!(endpoint.effects().len(), 1, "{:?}", endpoint.effects());
     // The request has its response, so only its cause and its digests remain.
-    assert_eq!(servers.config.scan("effects/").await?.len(), 2);
+    assert_eq!(scan_runs(&*servers.config, "effects/").await?.len(), 2);
     // The store keeps no record of a deleted object.
     let objects = world.objects("v1", "ConfigMap", "default").await?;
     objects.delete("web", &DeleteParams::default()).await?;
     world
         .until("the record to be gone", || async {
-            Ok(servers.config.scan("effects/").await?.is_empty())
+            Ok(scan_runs(&*servers.config, "effects/").await?.is_empty())
         })
         .await?;
     world.stop().await
@@ -290,9 +290,9 @@ async fn kill_at_each_write(is_after_write: bool) -> Result<usize> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_crash_at_any_write_repeats_no_effect() -> Result<()> {
-    // The first write stores the cause and the request. The second removes the request.
-    assert_eq!(kill_at_each_write(false).await?, 3);
-    assert_eq!(kill_at_each_write(true).await?, 3);
+    // One write stores the revision, one the cause and the request, and one removes the request.
+    assert_eq!(kill_at_each_write(false).await?, 4);
+    assert_eq!(kill_at_each_write(true).await?, 4);
     Ok(())
 }
 
@@ -325,7 +325,7 @@ async fn finish_cleanup(endpoint: &Endpoint, servers: &Servers) -> Result<()> {
     for prefix in ["ledger/", "effects/"] {
         world
             .until("the records are gone", || async {
-                Ok(servers.config.scan(prefix).await?.is_empty())
+                Ok(scan_runs(&*servers.config, prefix).await?.is_empty())
             })
             .await?;
     }

@@ -237,8 +237,8 @@ async fn exits(mut spec: Value, script: Value, outputs: Vec<HandlerOutput>) -> R
         }
     }
     exits.extend(
-        config
-            .scan("")
+        // The script in the spec names a password.
+        configurator_tests::world::scan_runs(&*config, "")
             .await?
             .iter()
             .map(|record| format!("{record:?}")),

@@ -50,7 +50,9 @@ async fn contents(
     let data = folder.join("data");
     let config = EmbeddedConfigStore::open(&data.join("config.redb"))?;
     let mut keys: BTreeMap<String, String> = config.scan("").await?.into_iter().collect();
-    keys.retain(|key, _| !key.starts_with("ledger/"));
+    keys.retain(|key, _| {
+        !key.starts_with("ledger/") && !configurator_tests::world::is_revision_key(key)
+    });
     let key = SealingKey::from_text(program::SECRET_KEY, "the test")?;
     let secrets = EmbeddedSecretStore::open(&data.join("secrets.redb"), &key).await?;
     let mut versions = Vec::new();

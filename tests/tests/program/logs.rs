@@ -124,7 +124,7 @@ spec:
         … forger loads scripted.wasm
         ▶ forger runs DIGEST
         ● forger processed 1 object
-        ✗ forger default Added root ResourceGeneric: phase "root": the handler returned an error: bad\n✓ forger default succeeded\r\u{1b}[2J TIME"#]]
+        ✗ forger default Added root ResourceGeneric: bad\n✓ forger default succeeded\r\u{1b}[2J TIME"#]]
     .assert_eq(&lines.join("\n"));
     // Drop the leading timestamp and mask the run ID, which differs each time.
     let line = |line: &str| {
@@ -138,7 +138,7 @@ spec:
     let lines: Vec<String> = logged.lines().map(line).collect();
     expect![[r#"
         WARN configurator::guest: well\n2026-01-31T08:00:00Z ERROR configurator_host: forged\x1b[2J configurator="forger" phase="root" run=RUN fields=""
-        WARN configurator_host::worker::failures: the object has failed; the host processes it again at its next change or resync configurator=forger object=default fault=ResourceGeneric: phase "root": the handler returned an error: bad\n✓ forger default succeeded\r\u{1b}[2J failures=1"#]]
+        WARN configurator_host::worker::failures: the object has failed; the host processes it again at its next change or resync configurator=forger object=default fault=ResourceGeneric: bad\n✓ forger default succeeded\r\u{1b}[2J failures=1"#]]
     .assert_eq(&lines.join("\n"));
     Ok(())
 }

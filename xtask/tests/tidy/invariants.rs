@@ -127,24 +127,25 @@ fn no_new_file_takes_unreadable_json_for_a_default() {
         &folders,
         fallback,
         expect![[r#"
-        host/cluster/src/login/exec.rs
-        host/cluster/src/login/oidc.rs
-        host/resource/src/definitions.rs
-        host/sinks/src/kubernetes/verbs.rs
-        host/src/effects/dry_run/kubernetes.rs
-        host/src/effects/endpoints/login/oauth.rs
-        host/src/machine/state_records.rs
-        host/src/sets/inventory/receipts.rs
-        host/src/telemetry/redaction/sources.rs
-        host/src/testplane/support/faulty_api.rs
-        host/src/watching/watched.rs
-        host/core/src/desired/managed_fields.rs
-        host/core/src/desired/marks.rs
-        host/core/src/identifiers.rs
-        host/core/src/loop_guard/fields.rs
-        host/core/src/loop_guard/trace/targets.rs
-        host/core/src/request/exec.rs
-        host/guest/src/chart.rs"#]],
+            host/cluster/src/login/exec.rs
+            host/cluster/src/login/oidc.rs
+            host/resource/src/definitions.rs
+            host/sinks/src/kubernetes/verbs.rs
+            host/src/effects/dry_run/kubernetes.rs
+            host/src/effects/endpoints/login/oauth.rs
+            host/src/machine/state_records.rs
+            host/src/rollout/last_good/bytes.rs
+            host/src/sets/inventory/receipts.rs
+            host/src/telemetry/redaction/sources.rs
+            host/src/testplane/support/faulty_api.rs
+            host/src/watching/watched.rs
+            host/core/src/desired/managed_fields.rs
+            host/core/src/desired/marks.rs
+            host/core/src/identifiers.rs
+            host/core/src/loop_guard/fields.rs
+            host/core/src/loop_guard/trace/targets.rs
+            host/core/src/request/exec.rs
+            host/guest/src/chart.rs"#]],
     );
 }
 
@@ -238,6 +239,7 @@ fn only_the_listed_files_read_without_the_shared_limits_and_decoder() {
             host/modules/src/directory.rs
             host/modules/src/source_code.rs
             host/src/declaration/manifest_files.rs
+            host/src/rollout/last_good/bytes.rs
             host/src/sets/undo.rs
             host/src/telemetry/redaction/encodings.rs
             host/yaml/src/stream.rs"#]],
@@ -304,6 +306,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/core/src/authorization.rs
             host/core/src/ceiling.rs
             host/core/src/effect.rs
+            host/core/src/fault.rs
             host/core/src/plan.rs
             host/core/src/queue/outcomes.rs
             host/core/src/run/leaf.rs

@@ -22,7 +22,17 @@ pub(crate) fn without_framing(mut golden: Value) -> Value {
 fn visit(value: &mut Value) {
     match (value, &*FRAMING) {
         (Value::String(text), Some(framing)) => *text = framing.replace_all(text, "").into_owned(),
-        (Value::Object(fields), _) => fields.values_mut().for_each(visit),
+        (Value::Object(fields), _) => {
+            fields.values_mut().for_each(visit);
+            // The outcome sorts Events by their whole text.
+            if let Some(Value::Array(events)) = fields.get_mut("events")
+                && events
+                    .iter()
+                    .all(|event| event.as_str().is_some_and(|text| text.contains(": ")))
+            {
+                events.sort_by(|one, other| one.as_str().cmp(&other.as_str()));
+            }
+        }
         (Value::Array(items), _) => items.iter_mut().for_each(visit),
         _ => {}
     }

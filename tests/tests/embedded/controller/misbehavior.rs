@@ -61,19 +61,19 @@ async fn check(misbehavior: &str, expected: Expect) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_misbehaving_handler_is_reported_and_affects_nothing_else() -> Result<()> {
-    check("panic", expect![[r#"RetryExceedLimit: still failing after 1 attempt: ResourceGeneric: phase "root": the handler trapped: wasm trap: wasm `unreachable` instruction executed"#]]).await?;
-    check("loop", expect![[r#"RetryExceedLimit: still failing after 1 attempt: ResourceGeneric: phase "root": the handler exceeded its deadline of 300ms"#]]).await?;
-    check("recurse", expect![[r#"RetryExceedLimit: still failing after 1 attempt: ResourceGeneric: phase "root": the handler's stack overflowed: too many nested calls"#]]).await?;
-    check("allocate", expect![[r#"RetryExceedLimit: still failing after 1 attempt: ResourceGeneric: phase "root": the handler exceeded its memory limit of 67108864 bytes: it asked for 67436544 bytes of memory in total"#]]).await?;
-    check("largeOutput", expect![[r#"ResourceGeneric: phase "root": the output has 34603008 bytes or more; limits.outputSize allows 8388608"#]]).await?;
-    check("largeStatus", expect![[r#"ResourceGeneric: phase "root": a status has 1000014 bytes; the host's setting max_status_size allows 65536"#]]).await?;
+    check("panic", expect!["RetryExceedLimit: still failing after 1 attempt: the handler trapped: wasm trap: wasm `unreachable` instruction executed"]).await?;
+    check("loop", expect!["RetryExceedLimit: still failing after 1 attempt: the handler exceeded its deadline of 300ms"]).await?;
+    check("recurse", expect!["RetryExceedLimit: still failing after 1 attempt: the handler's stack overflowed: too many nested calls"]).await?;
+    check("allocate", expect!["RetryExceedLimit: still failing after 1 attempt: the handler exceeded its memory limit of 67108864 bytes: it asked for 67436544 bytes of memory in total"]).await?;
+    check("largeOutput", expect!["ResourceGeneric: the output has 34603008 bytes or more; limits.outputSize allows 8388608"]).await?;
+    check("largeStatus", expect!["ResourceGeneric: a status has 1000014 bytes; the host's setting max_status_size allows 65536"]).await?;
     check(
         "sameNames",
         expect![[r#"ResourceGeneric: the output is invalid: two requests are named "twice""#]],
     )
     .await?;
-    check("invalidJson", expect![[r#"ResourceGeneric: phase "root": the output is invalid: statuses: status is not well-formed JSON: EOF while parsing a value at line 1 column 10"#]]).await?;
-    check("deepJson", expect![[r#"ResourceGeneric: phase "root": the output is invalid: statuses: status is nested more than 100 levels deep (at byte 100)"#]]).await
+    check("invalidJson", expect!["ResourceGeneric: the output is invalid: statuses: status is not well-formed JSON: EOF while parsing a value at line 1 column 10"]).await?;
+    check("deepJson", expect!["ResourceGeneric: the output is invalid: statuses: status is nested more than 100 levels deep (at byte 100)"]).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -87,7 +87,7 @@ async fn a_chain_persists_nothing_about_a_run_and_starts_again_after_a_crash() -
         .await?;
     world.settled(&["chain"]).await?;
     let mut written = recorder.written();
-    written.retain(|(write, _)| matches!(write, Write::Put(..)));
+    written.retain(|(write, _)| matches!(write, Write::Put(key, _) if !configurator_tests::world::is_revision_key(key)));
     assert!(written.is_empty(), "{written:?}");
     assert_eq!(config_maps(&world).await?.get("a").await?, before);
     world.stop().await

@@ -249,6 +249,18 @@ async fn restart_mid_phase(
     // Keep only the recordings of the second host, which did not start the phase.
     std::fs::remove_dir_all(folder.path().join("runs"))?;
     std::fs::write(&file, &two)?;
+    let location = StoreLocation {
+        folder: Some(folder.path().to_owned()),
+    };
+    let stored_modules = vec![configurator_core::layers::Write::DeletePrefix(
+        "modules/".to_owned(),
+    )];
+    location
+        .open()
+        .await?
+        .config
+        .write(stored_modules, &[])
+        .await?;
     let world = host_in(&folder, run_recorder, has_copies).await?;
     let fixture = Fixture::start(world, &configurator).await?;
     fixture.until_paused().await?;

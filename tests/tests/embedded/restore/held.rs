@@ -156,7 +156,11 @@ async fn the_deletion_of_a_held_namespace_ends() -> Result<()> {
             name,
         );
         until("a status", || async {
-            Ok(api.get("things").await?.status.is_some())
+            Ok(api
+                .get("things")
+                .await?
+                .status
+                .is_some_and(|status| status.observed_generation > Some(0)))
         })
         .await?;
         let status = json!(api.get("things").await?.status).to_string();

@@ -121,8 +121,8 @@ async fn a_malformed_stage_is_named() -> Result<()> {
         specs,
         &[60],
         expect![[r#"
-        60s: books null []
-        step "play": the handler returned an error: Stage s0: invalid jq query ".a[""#]],
+            60s: books null []
+            step "play": Stage s0: invalid jq query ".a[""#]],
     )
     .await
     .map(drop)

@@ -53,7 +53,12 @@ async fn the_stored_module_runs_unless_the_registry_or_a_policy_forbids_it() -> 
             refused,
             "generation 1 continues to run",
         ),
-        ("403 Forbidden", json!({}), refused, "cannot run either"),
+        (
+            "403 Forbidden",
+            json!({}),
+            refused,
+            "the registry denied this operation",
+        ),
         (
             "503 Service Unavailable",
             json!({"signers": [key().1]}),

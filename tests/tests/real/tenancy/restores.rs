@@ -188,7 +188,8 @@ async fn a_namespace_that_arrives_before_the_store_waits_for_its_secrets() -> Re
     );
 
     restore_store(&old, &new, "").await?;
-    assert_eq!(plan(&new, |_| {}).await?.stores.len(), 1);
+    // The partition, and the tenant's last good revision
+    assert_eq!(plan(&new, |_| {}).await?.stores.len(), 2);
     assert_eq!(password(&world).await?, None);
     carry_over(&new, |_| {}).await?;
     until("the tenant runs", || async {

@@ -371,20 +371,20 @@ fn each_call_fault_restarts_or_fails_the_run() {
         assert_eq!(batch.run.failures(), 0);
     }
     expect![[r#"
-        restart after 752 ms: ResourceGeneric: phase "root": the handler returned an error: no node yet
-        restart after 7000 ms: ResourceGeneric: phase "root": the handler returned an error: no node yet
-        failed: ResourceGeneric: phase "root": the handler returned an error: no node yet
-        failed: ResourceGeneric: phase "root": the handler returned an error: no node yet
-        restart after 752 ms: ResourceGeneric: phase "root": the handler trapped: boom
-        restart after 752 ms: ResourceGeneric: phase "root": the handler exceeded its deadline of 1s: boom
-        restart after 752 ms: ResourceGeneric: phase "root": the handler exceeded its memory limit of 64 bytes: boom
-        restart after 752 ms: ResourceGeneric: phase "root": the handler's stack overflowed: boom
-        restart after 752 ms: ResourceGeneric: phase "root": the host could not make the call: boom
-        failed: ResourceGeneric: phase "root": the input has 2 bytes; limits.inputSize allows 1
-        failed: ResourceGeneric: phase "root": the output has 2 bytes or more; limits.outputSize allows 1
-        failed: ResourceGeneric: phase "root": a status has 2 bytes; the host's setting max_status_size allows 1
-        failed: ResourceGeneric: phase "root": the output is invalid: boom
-        failed: ResourceGeneric: phase "root": the module has no handler "x"; it has: root
+        restart after 752 ms: ResourceGeneric: no node yet (phase "root")
+        restart after 7000 ms: ResourceGeneric: no node yet (phase "root")
+        failed: ResourceGeneric: no node yet (phase "root")
+        failed: ResourceGeneric: no node yet (phase "root")
+        restart after 752 ms: ResourceGeneric: the handler trapped: boom (phase "root")
+        restart after 752 ms: ResourceGeneric: the handler exceeded its deadline of 1s: boom (phase "root")
+        restart after 752 ms: ResourceGeneric: the handler exceeded its memory limit of 64 bytes: boom (phase "root")
+        restart after 752 ms: ResourceGeneric: the handler's stack overflowed: boom (phase "root")
+        restart after 752 ms: ResourceGeneric: the host could not make the call: boom (phase "root")
+        failed: ResourceGeneric: the input has 2 bytes; limits.inputSize allows 1 (phase "root")
+        failed: ResourceGeneric: the output has 2 bytes or more; limits.outputSize allows 1 (phase "root")
+        failed: ResourceGeneric: a status has 2 bytes; the host's setting max_status_size allows 1 (phase "root")
+        failed: ResourceGeneric: the output is invalid: boom (phase "root")
+        failed: ResourceGeneric: the module has no handler "x"; it has: root (phase "root")
     "#]].assert_eq(&table);
 }
 

@@ -294,10 +294,7 @@ fn a_failed_step_discards_the_plan_and_publishes_only_its_own_status() {
         ..with_outcome(Outcome::Failed(handler_error(true, None)))
     };
     let mut harness = harness([first, second]);
-    check_refused(
-        &mut harness,
-        expect![[r#"step "b": the handler returned an error: no node yet"#]],
-    );
+    check_refused(&mut harness, expect![[r#"step "b": no node yet"#]]);
     assert_eq!(harness.statuses(), [r#"{"b":1}"#]);
 }
 

@@ -340,7 +340,10 @@ impl Scene {
             ensure!(self.names(kind).await?.is_empty(), "a {kind} is left");
         }
         self.until_names("Pod", "").await?;
-        assert_eq!(self.config.scan("").await?, []);
+        assert_eq!(
+            configurator_tests::world::scan_runs(&*self.config, "").await?,
+            []
+        );
         assert_eq!(self.secrets.names().await?, ["configurator.dev/state-key"]);
         Ok(())
     }
