@@ -341,7 +341,7 @@ impl Scene {
         }
         self.until_names("Pod", "").await?;
         assert_eq!(
-            configurator_tests::world::scan_runs(&*self.config, "").await?,
+            configurator_tests::world::scan_runs(&self.config, "").await?,
             []
         );
         assert_eq!(self.secrets.names().await?, ["configurator.dev/state-key"]);
