@@ -18,6 +18,8 @@ pub struct Stored<'a> {
     pub seen: i64,
     /// The digest of the stable module.
     pub digest: &'a str,
+    /// The digest of the canary in progress.
+    pub canary: Option<&'a str>,
 }
 
 /// What a status says about the hosts that ran before.
@@ -29,15 +31,21 @@ pub struct Reported<'a> {
     pub healthy: i64,
     /// The digest of the stable module. `None` if no host has run the Configurator, or a restore has dropped the status.
     pub digest: Option<&'a str>,
+    /// The digest of the canary in progress.
+    pub canary: Option<&'a str>,
 }
 
 impl Stored<'_> {
     /// Returns false if a later revision may have run, as under a host that stores none.
     #[must_use]
     pub fn is_last(self, status: Reported<'_>) -> bool {
-        status.digest.is_none_or(|digest| {
-            digest == self.digest && status.seen <= self.seen && status.healthy <= self.generation
-        })
+        let is_known = |canary| canary == self.digest || Some(canary) == self.canary;
+        status.canary.is_none_or(is_known)
+            && status.digest.is_none_or(|digest| {
+                digest == self.digest
+                    && status.seen <= self.seen
+                    && status.healthy <= self.generation
+            })
     }
 }
 
@@ -83,6 +91,7 @@ mod tests {
             generation: 3,
             seen: 4,
             digest: "a",
+            canary: None,
         };
         for (seen, healthy, digest, expected) in [
             (3, 3, Some("a"), true),
@@ -96,8 +105,13 @@ mod tests {
                 seen,
                 healthy,
                 digest,
+                canary: None,
             };
             assert_eq!(stored.is_last(status), expected, "{status:?}");
+            assert!(!stored.is_last(Reported {
+                canary: Some("c"),
+                ..status
+            }));
         }
     }
 

@@ -62,6 +62,7 @@ pub struct ObservedState {
     /// The reason why this host's objects delay the promotion.
     pub canary_hold: Option<crate::resource::HostCondition>,
     /// The condition with which this host says that its objects wait for the promotion.
+    #[doc(hidden)]
     pub canary_deadlock: Option<crate::resource::HostCondition>,
     /// The canary that was rolled back last.
     pub rolled_back: Option<RolledBackStatus>,
@@ -78,6 +79,7 @@ pub struct ObservedState {
     /// The reason and the message, while a restart would lose the state key.
     pub key_risk: Option<(&'static str, String)>,
     /// The reason and the message, while a new host could not start from the running revision.
+    #[doc(hidden)]
     pub unstored: Option<(&'static str, String)>,
     /// The worker's latest report.
     pub report: WorkerReport,

@@ -44,8 +44,6 @@ pub(crate) struct Record {
     pub(crate) seen: i64,
     /// `None` if `configurator restore` has found no record.
     pub(crate) revision: Option<Revision>,
-    /// The digest of the canary in progress.
-    pub(crate) canary: Option<String>,
     /// The canaries that were rolled back, oldest first.
     pub(crate) rejected: Vec<RolledBackStatus>,
 }
@@ -58,6 +56,8 @@ pub(crate) struct Revision {
     /// The Flows and ClusterFlows that the spec used.
     pub(crate) flows: Flows,
     pub(crate) stable: KeptModule,
+    /// The canary in progress. Without it, the stable module would prune the members that only the canary returns.
+    pub(crate) canary: Option<KeptModule>,
     /// The modules of `spec.modules`.
     pub(crate) additional: BTreeMap<String, KeptModule>,
     /// The module to which `configurator rollback` returns.
@@ -108,6 +108,7 @@ impl Revision {
         [&self.stable]
             .into_iter()
             .chain(self.additional.values())
+            .chain(&self.canary)
             .chain(&self.previous)
     }
 
@@ -115,6 +116,7 @@ impl Revision {
         [&mut self.stable]
             .into_iter()
             .chain(self.additional.values_mut())
+            .chain(&mut self.canary)
             .chain(&mut self.previous)
     }
 
@@ -127,9 +129,15 @@ impl Revision {
         )
     }
 
-    /// Returns the running module with this key in `spec.modules`, or the stable one.
+    pub(crate) fn canary_digest(&self) -> Option<&str> {
+        self.canary.as_ref().map(KeptModule::digest)
+    }
+
+    /// Returns the running module with this key in `spec.modules`, or the newest main one.
     pub(crate) fn module(&self, key: Option<&str>) -> Option<&KeptModule> {
-        key.map_or(Some(&self.stable), |key| self.additional.get(key))
+        key.map_or(self.canary.as_ref().or(Some(&self.stable)), |key| {
+            self.additional.get(key)
+        })
     }
 }
 
@@ -148,6 +156,7 @@ impl Record {
                     .max()
                     .unwrap_or_default(),
                 digest: status.module_digest.as_deref(),
+                canary: status.canary.as_ref().map(|canary| &*canary.digest),
             }
         });
         self.revision.as_ref().filter(|revision| {
@@ -155,6 +164,7 @@ impl Record {
                 generation: revision.generation,
                 seen: self.seen,
                 digest: revision.stable.digest(),
+                canary: revision.canary_digest(),
             };
             stored.is_last(reported.unwrap_or_default())
         })
@@ -170,7 +180,7 @@ impl Record {
 
     /// Returns whether a module was a canary, and has not been promoted.
     pub(crate) fn doubts(&self, digest: &str) -> bool {
-        self.canary.as_deref() == Some(digest)
+        self.revision.as_ref().and_then(Revision::canary_digest) == Some(digest)
             || self
                 .rejected
                 .iter()

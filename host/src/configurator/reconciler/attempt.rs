@@ -32,6 +32,7 @@ pub(super) struct Attempt {
     /// The digests of the texts that the store must keep.
     pub(super) in_use: Vec<String>,
     pub(super) has_worker: bool,
+    pub(super) is_suspended: bool,
     pub(super) has_webhooks: bool,
 }
 
@@ -167,7 +168,9 @@ impl Attempt {
     /// Loads what a host that never restarted would still have. After a denial, those are the webhooks of an earlier generation.
     async fn fall_back(&self, refusal: &Refusal, record: &mut Option<Record>) -> Fallback {
         let (host, newest) = (&*self.host, &self.resource);
-        if self.has_worker
+        // A suspension must stop the runs of any generation, so a running one starts again with it.
+        let must_suspend = newest.spec.suspend && !self.is_suspended && !refusal.is_denial;
+        if self.has_worker && !must_suspend
             || refusal.is_denial && (self.has_webhooks || newest.spec.webhooks.is_none())
         {
             return Fallback::Needless;
@@ -191,7 +194,9 @@ impl Attempt {
             return Fallback::Needless;
         }
         let mut declared = resource::Configurator::clone(newest);
-        declared.replace_spec(revision.spec.clone());
+        let mut spec = revision.spec.clone();
+        spec.suspend |= newest.spec.suspend;
+        declared.replace_spec(spec);
         declared.metadata.generation = Some(revision.generation);
         // Only the newest generation decides what a deletion does to the sets.
         declared.metadata.deletion_timestamp = None;
@@ -201,7 +206,8 @@ impl Attempt {
         );
         let earlier = Earlier {
             revision: Some(revision),
-            ..Earlier::default()
+            stable: Some(revision.stable.digest()),
+            last: None,
         };
         match async {
             load(

@@ -36,8 +36,10 @@ pub(super) type Outcome = Result<Vec<String>, Fault>;
 pub(super) struct LastGood {
     /// The generation that this host has loaded last.
     loaded: Option<Arc<Loaded>>,
-    /// The main modules that may be the stable or the previous one.
+    /// The main modules that may be the stable one, the canary or the previous one.
     known: Vec<KeptModule>,
+    /// The digest of the canary, as of the last time that a worker ran.
+    canary: Option<String>,
     pub(super) rejected: Vec<RolledBackStatus>,
     /// True if the stored revision was the last good one when this host read it.
     is_stored_last: bool,
@@ -66,7 +68,7 @@ struct Update {
     /// The running generation, with its stable and its previous module. `None` if only `seen` changes.
     running: Option<(Arc<Loaded>, KeptModule, Option<KeptModule>)>,
     seen: i64,
-    canary: Option<String>,
+    canary: Option<KeptModule>,
     rejected: Vec<RolledBackStatus>,
 }
 
@@ -75,12 +77,15 @@ impl LastGood {
         self.loaded.is_some()
     }
 
+    /// Returns the digests of the canary and of the additional modules.
     pub(super) fn additional_digests(&self) -> impl Iterator<Item = String> {
         let modules = self
             .loaded
             .iter()
             .flat_map(|loaded| loaded.additional.values());
-        modules.map(|module| module.digest().to_owned())
+        modules
+            .map(|module| module.digest().to_owned())
+            .chain(self.canary.clone())
     }
 
     pub(super) fn next_deadline(&self) -> Option<Timestamp> {
@@ -146,7 +151,14 @@ impl Reconciler {
                     .as_ref()
                     .map(|module| module.digest().to_owned());
             }
-            for module in [revision.stable].into_iter().chain(revision.previous) {
+            if self.worker.is_none() {
+                own.canary = revision.canary_digest().map(str::to_owned);
+            }
+            for module in [revision.stable]
+                .into_iter()
+                .chain(revision.canary)
+                .chain(revision.previous)
+            {
                 if own.find(module.digest()).is_none() {
                     own.known.push(module);
                 }
@@ -157,12 +169,11 @@ impl Reconciler {
 
     fn wanted_update(&mut self) -> Option<Update> {
         let (own, observed) = (&mut self.last_good, &self.observed);
-        let canary = self
-            .canary
-            .running
-            .as_ref()
-            .map(|canary| canary.candidate.digest().to_string());
-        let needed = [&observed.stable, &observed.previous, &canary];
+        if self.worker.is_some() {
+            let running = self.canary.running.as_ref();
+            own.canary = running.map(|canary| canary.candidate.digest().to_string());
+        }
+        let needed = [&observed.stable, &observed.previous, &own.canary];
         own.known.retain(|module| {
             needed
                 .iter()
@@ -187,7 +198,11 @@ impl Reconciler {
         (running.is_some() || own.is_stored_last).then(|| Update {
             running,
             seen: observed.generation,
-            canary,
+            canary: own
+                .canary
+                .as_ref()
+                .and_then(|digest| own.find(digest))
+                .cloned(),
             rejected: own.rejected.clone(),
         })
     }
@@ -207,7 +222,7 @@ impl Reconciler {
         let is_due = own.written.as_deref() != Some(&update)
             && own.retry_at.is_none()
             && own.writing.is_none();
-        if !is_due || resource.metadata.deletion_timestamp.is_some() {
+        if !is_due {
             return;
         }
         let Ok(permit) = Shards::permit(
@@ -290,6 +305,7 @@ impl Update {
                 flows: loaded.flows.clone(),
                 additional: loaded.additional.clone(),
                 stable,
+                canary: self.canary,
                 previous,
             };
             exported = Some(
@@ -300,7 +316,7 @@ impl Update {
             record.created = resource
                 .creation_timestamp()
                 .map_or(0, |time| time.0.as_second());
-            (record.revision, record.canary) = (Some(revision), self.canary);
+            record.revision = Some(revision);
         }
         if record != earlier && record.revision.is_some() {
             kept.records.write(&record, &fences).await?;

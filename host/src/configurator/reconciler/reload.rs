@@ -98,6 +98,7 @@ impl Reconciler {
             last_digest: self.observed.stable.clone(),
             in_use: in_use.chain(self.last_good.additional_digests()).collect(),
             has_worker: self.worker.is_some(),
+            is_suspended: self.observed.is_suspended,
             has_webhooks: self.webhooks.is_some(),
         };
         self.loads.current = Some(in_background(attempt.run().boxed()));
@@ -204,12 +205,23 @@ impl Reconciler {
                 let StoredGeneration {
                     declared,
                     flows,
-                    mut loaded,
+                    loaded,
                 } = *stored;
+                let mut loaded = match self.attach_stable_module(&declared, loaded) {
+                    Ok(loaded) => loaded,
+                    Err(own) => {
+                        return Box::pin(self.fall_back(Fallback::Refused(own), refusal)).await;
+                    }
+                };
                 self.adopt(&declared, &flows, &mut loaded);
                 // A denial stops all runs, but not the webhooks of an earlier generation.
                 if !refusal.is_denial {
-                    self.replace(&declared, loaded).await;
+                    if loaded.stable.is_some() {
+                        self.roll_out(&declared, loaded).await;
+                    } else {
+                        self.end_canary(self.observed.rolled_back.clone());
+                        self.replace(&declared, loaded).await;
+                    }
                     self.share_cache_with_webhooks();
                 }
                 refusal

@@ -198,6 +198,70 @@ async fn a_new_host_runs_the_last_good_revision_and_writes_nothing() -> Result<(
 }
 
 #[tokio::test]
+async fn a_canary_outlives_a_broken_edit_and_a_restart() -> Result<()> {
+    let scene = Scene::start(&canary(), &good(1)).await?;
+    scene.publish(&good(2))?;
+    let has_started =
+        async || Ok(status(&scene.world).await?["canary"]["digest"] == digest(&good(2)));
+    scene.world.until("the canary", has_started).await?;
+    scene.publish(b"no module")?;
+    scene.until("ModuleLoaded", "ModuleInvalid").await?;
+    let scene = scene.restart_with(json!({})).await?;
+    scene.until("Ready", "RunningPrevious").await?;
+    let has_run = async || {
+        Ok(scene
+            .recorder
+            .runs()
+            .iter()
+            .any(|run| run.module() == digest(&good(2))))
+    };
+    scene.world.until("a run of the canary", has_run).await?;
+    let status = status(&scene.world).await?;
+    assert_eq!(
+        [&status["moduleDigest"], &status["canary"]["digest"]],
+        [&digest(&good(1)), &digest(&good(2))]
+    );
+    scene.world.stop().await
+}
+
+#[tokio::test]
+async fn a_suspension_stops_the_last_good_revision() -> Result<()> {
+    let scene = Scene::start(&configurator(), &good(1)).await?;
+    let mut typo = configurator();
+    typo["spec"]["chain"]["phases"][1]["handler"] = json!("typo");
+    typo["spec"]["suspend"] = json!(true);
+    scene.world.apply(&typo).await?;
+    scene.until("ModuleLoaded", "HandlerMissing").await?;
+    let runs = scene.recorder.runs().len();
+    scene.world.apply(&config_map("late", "1")).await?;
+    tokio::time::sleep(Duration::from_millis(300)).await;
+    assert_eq!(scene.recorder.runs().len(), runs);
+    assert_eq!(
+        condition(&status(&scene.world).await?, "Effective")["status"],
+        Value::Null
+    );
+    scene.world.stop().await
+}
+
+#[tokio::test]
+async fn a_revision_outlives_the_start_of_a_deletion() -> Result<()> {
+    let mut held = configurator();
+    held["metadata"]["finalizers"] = json!(["example.com/hold"]);
+    let scene = Scene::start(&held, &good(1)).await?;
+    held["spec"]["chain"]["phases"][1]["handler"] = json!("typo");
+    scene.world.apply(&held).await?;
+    scene
+        .api
+        .delete("scripted", &DeleteParams::default())
+        .await?;
+    let has_seen = async || Ok(status(&scene.world).await?["observedGeneration"] == 3);
+    scene.world.until("the deletion", has_seen).await?;
+    let scene = scene.restart_with(json!({})).await?;
+    scene.assert_only(&good(1)).await?;
+    scene.world.stop().await
+}
+
+#[tokio::test]
 async fn no_revision_runs_after_a_later_one() -> Result<()> {
     for later in [
         json!({"observedGeneration": 2}),

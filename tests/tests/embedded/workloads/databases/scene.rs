@@ -15,7 +15,7 @@ use configurator_host::host::Host;
 use configurator_host::modules::{FetchedModule, ModulePolicies, ModuleSource, SourceError};
 use configurator_host::resource::{ClusterConfigurator, ModuleSpec};
 use configurator_host::sinks::Sinks;
-use configurator_host::sinks::configstore::{ConfigStore as _, EmbeddedConfigStore};
+use configurator_host::sinks::configstore::EmbeddedConfigStore;
 use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey};
 use configurator_host::tasks::Tasks;
 use configurator_tests::guests;
