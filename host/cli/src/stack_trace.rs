@@ -85,6 +85,15 @@ pub(crate) struct LoggedError {
 impl LoggedError {
     /// Returns whether this is the exception behind a failed call, whose error starts with this line.
     pub(crate) fn explains(&self, error: &str) -> bool {
+        // The SDK adds `(FILE:LINE)` to the error, but not to the log.
+        let is_place = |text: &str| {
+            let place = text
+                .strip_suffix(')')
+                .and_then(|text| text.rsplit_once(':'));
+            place.is_some_and(|(_, line)| line.parse::<u32>().is_ok())
+        };
+        let placed = error.rsplit_once(" (").filter(|(_, end)| is_place(end));
+        let error = placed.map_or(error, |(start, _)| start);
         // The log cuts long texts.
         let start = String::from_iter(error.trim_end_matches([':', ' ']).chars().take(200));
         match self.message.ends_with(TRACEBACK) {

@@ -321,7 +321,9 @@ fn ready<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'a str,
             false,
             "RunningPrevious",
             format!(
-                "generation {generation} continues to run, because the newest one cannot: {}",
+                "{}, because the newest one cannot{}: {}",
+                continuing(state, *generation),
+                if state.is_suspended { " run" } else { "" },
                 refusal.reason
             ),
         ),
@@ -384,15 +386,25 @@ fn stalled(state: &ObservedState) -> (bool, &'static str, String) {
     }
 }
 
+/// Says what the earlier generation does. A restored revision has the generation 0.
+fn continuing(state: &ObservedState, generation: i64) -> String {
+    let verb = if state.is_suspended {
+        "stays suspended"
+    } else {
+        "continues to run"
+    };
+    match generation {
+        0 => format!("the restored generation {verb}"),
+        _ => format!("generation {generation} {verb}"),
+    }
+}
+
 fn module_loaded(state: &ObservedState) -> (bool, &'static str, String) {
     match (&state.refusal, &state.running) {
         (Some(refusal), Some((generation, _))) => (
             false,
             refusal.reason,
-            format!(
-                "{}; generation {generation} continues to run",
-                refusal.message
-            ),
+            format!("{}; {}", refusal.message, continuing(state, *generation)),
         ),
         (Some(refusal), None) => (false, refusal.reason, refusal.message.clone()),
         (None, Some((_, digest))) if state.rolled_back.is_some() => {

@@ -35,6 +35,7 @@ impl Restore<'_> {
         let may_wait = canary::policy(found).is_some()
             && (earlier.is_some() || found.labels().contains_key(RESTORE_LABEL));
         report.stores.push(match &record.revision {
+            Some(Revision { canary: Some(canary), .. }) => format!("{name}: wait until you end the canary {}; its status says how", canary.digest()),
             Some(revision) => format!("{name}: continue with the last good revision, which has the module {}", revision.stable.digest()),
             None if may_wait => format!("{name}: no last good revision was restored, so the declared module runs for all objects, without a canary"),
             None => return Ok(()),
@@ -48,6 +49,7 @@ impl Restore<'_> {
             .map_or(0, |time| time.0.as_second());
         record.seen = found.metadata.generation.unwrap_or_default();
         if let Some((revision, (from, _))) = record.revision.as_mut().zip(inherited) {
+            revision.is_restored = true;
             // Generations start again with a new uid.
             revision.generation = if revision.spec == found.clone().resolved().spec {
                 record.seen

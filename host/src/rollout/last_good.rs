@@ -42,7 +42,7 @@ pub(crate) struct Record {
     pub(crate) created: i64,
     /// The newest generation that the storing host has seen.
     pub(crate) seen: i64,
-    /// `None` if `configurator restore` has found no record.
+    /// `None` if `configurator restore` has found no record, or a host has found the revision outdated.
     pub(crate) revision: Option<Revision>,
     /// The canaries that were rolled back, oldest first.
     pub(crate) rejected: Vec<RolledBackStatus>,
@@ -58,6 +58,8 @@ pub(crate) struct Revision {
     pub(crate) stable: KeptModule,
     /// The canary in progress. Without it, the stable module would prune the members that only the canary returns.
     pub(crate) canary: Option<KeptModule>,
+    /// True from `configurator restore` until a host runs the Configurator.
+    pub(crate) is_restored: bool,
     /// The modules of `spec.modules`.
     pub(crate) additional: BTreeMap<String, KeptModule>,
     /// The module to which `configurator rollback` returns.

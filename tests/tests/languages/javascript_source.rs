@@ -211,7 +211,7 @@ fn a_forgotten_await_fails_the_call_with_the_authors_lines() -> Result<()> {
             at <anonymous> (source.js:8)
             at root (source.js:6)
 
-        the handler returned an error: RangeError: late"#]]
+        the handler returned an error: RangeError: late (source.js:4)"#]]
     .assert_eq(&call(&runtime, &load_text(&runtime, &text)?, "root"));
     Ok(())
 }

@@ -116,7 +116,7 @@ fn an_operator_finds_a_failed_object_and_retries_it() -> Result<()> {
     "#]].assert_eq(&normalize(&sections.join("\n\n")));
     expect![[r#"
         TIME  TYPE  REASON  OBJECT  MESSAGE
-        TIME  Warning  RetryExceedLimitError  Pod shop/web-1  RetryExceedLimit: still failing after 1 attempt: ResourceNotFound: get configmaps shop/source: configmaps "source" not found (NotFound)
+        TIME  Warning  RetryExceedLimitError  Pod shop/web-1  still failing after 1 attempt: ResourceNotFound: get configmaps shop/source: configmaps "source" not found (NotFound)
     "#]].assert_eq(&normalize(&until_printed(
         &cluster,
         "events reader --warnings",

@@ -108,6 +108,9 @@ impl Attempt {
                 self.check_restored(loaded.module.digest().to_string())
                     .await?;
             }
+            if let Some(record) = &record {
+                check_canary(resource, record, &loaded.module.digest().to_string())?;
+            }
             keep_texts(host, loaded, &self.in_use).await
         };
         let loaded = loading.await;
@@ -193,6 +196,12 @@ impl Attempt {
         {
             return Fallback::Needless;
         }
+        if let (Some(record), Some(canary), false) =
+            (record.as_ref(), revision.canary_digest(), refusal.is_denial)
+            && let Err(held) = check_canary(newest, record, canary)
+        {
+            return Fallback::Refused(held);
+        }
         let mut declared = resource::Configurator::clone(newest);
         let mut spec = revision.spec.clone();
         spec.suspend |= newest.spec.suspend;
@@ -228,6 +237,37 @@ impl Attempt {
             Err(refusal) => Fallback::Refused(refusal),
         }
     }
+}
+
+/// Refuses to run a canary after a restore that has interrupted one. New uids select other objects, and those that leave the canary would
+/// lose the members that only it returns.
+fn check_canary(
+    resource: &resource::Configurator,
+    record: &Record,
+    digest: &str,
+) -> Result<(), Refusal> {
+    let restored = record
+        .revision
+        .as_ref()
+        .filter(|revision| revision.is_restored);
+    let Some((canary, stable)) =
+        restored.and_then(|revision| Some((revision.canary_digest()?, revision.stable.digest())))
+    else {
+        return Ok(());
+    };
+    if digest == stable
+        || record
+            .rejected
+            .iter()
+            .any(|rejected| rejected.digest == digest)
+    {
+        return Ok(());
+    }
+    let message = format!(
+        "the restore has interrupted the canary {canary}, and new uids would select other objects for it; to give all objects the declared module, remove spec.module.rollout; to give them the stable one, run `configurator rollback {} --to {stable}`",
+        resource.key()
+    );
+    Err(Refusal::temporary(REVISION_HELD, message))
 }
 
 fn unreadable(reason: &str) -> Refusal {

@@ -41,8 +41,8 @@ pub(super) struct LastGood {
     /// The digest of the canary, as of the last time that a worker ran.
     canary: Option<String>,
     pub(super) rejected: Vec<RolledBackStatus>,
-    /// True if the stored revision was the last good one when this host read it.
-    is_stored_last: bool,
+    /// Whether the stored revision was the last good one when this host read it. `None` if it has read none.
+    is_stored_last: Option<bool>,
     /// The content of the last write, unless that has failed.
     written: Option<Box<Update>>,
     writing: Option<BoxFuture<'static, Outcome>>,
@@ -68,6 +68,8 @@ struct Update {
     /// The running generation, with its stable and its previous module. `None` if only `seen` changes.
     running: Option<(Arc<Loaded>, KeptModule, Option<KeptModule>)>,
     seen: i64,
+    /// True if a later revision may have run. A restore drops the status that shows this, so the revision must go.
+    is_outdated: bool,
     canary: Option<KeptModule>,
     rejected: Vec<RolledBackStatus>,
 }
@@ -142,7 +144,8 @@ impl Reconciler {
             return;
         };
         let own = &mut self.last_good;
-        own.is_stored_last = record.last_good(resource.status.as_ref()).is_some();
+        let is_last = record.last_good(resource.status.as_ref()).is_some();
+        own.is_stored_last = record.revision.as_ref().map(|_| is_last);
         if let Some(revision) = record.revision {
             if self.observed.stable.is_none() {
                 self.observed.stable = Some(revision.stable.digest().to_owned());
@@ -195,7 +198,8 @@ impl Reconciler {
                 let (stable, previous) = (module(stable), observed.previous.as_ref().map(module));
                 (loaded, stable, previous)
             });
-        (running.is_some() || own.is_stored_last).then(|| Update {
+        (running.is_some() || own.is_stored_last.is_some()).then(|| Update {
+            is_outdated: running.is_none() && own.is_stored_last == Some(false),
             running,
             seen: observed.generation,
             canary: own
@@ -294,6 +298,11 @@ impl Update {
             ..earlier.clone()
         };
         add_rejected(&mut record.rejected, self.rejected);
+        if self.is_outdated {
+            // Another host may have stored a revision meanwhile.
+            record.seen = earlier.seen;
+            record.revision = earlier.last_good(resource.status.as_ref()).cloned();
+        }
         let mut exported = None;
         if let Some((loaded, stable, previous)) = self.running {
             record
@@ -306,6 +315,7 @@ impl Update {
                 additional: loaded.additional.clone(),
                 stable,
                 canary: self.canary,
+                is_restored: false,
                 previous,
             };
             exported = Some(
@@ -318,7 +328,7 @@ impl Update {
                 .map_or(0, |time| time.0.as_second());
             record.revision = Some(revision);
         }
-        if record != earlier && record.revision.is_some() {
+        if record != earlier && (record.revision.is_some() || earlier.revision.is_some()) {
             kept.records.write(&record, &fences).await?;
         }
         drop(recorded);

@@ -207,7 +207,7 @@ async fn a_canary_outlives_a_broken_edit_and_a_restart() -> Result<()> {
     scene.publish(b"no module")?;
     scene.until("ModuleLoaded", "ModuleInvalid").await?;
     let scene = scene.restart_with(json!({})).await?;
-    scene.until("Ready", "RunningPrevious").await?;
+    scene.until("ModuleLoaded", "ModuleInvalid").await?;
     let has_run = async || {
         Ok(scene
             .recorder
@@ -225,6 +225,36 @@ async fn a_canary_outlives_a_broken_edit_and_a_restart() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_canary_that_a_restore_interrupts_waits_for_a_person() -> Result<()> {
+    let scene = Scene::start(&canary(), &good(1)).await?;
+    scene.publish(&good(2))?;
+    let has_started =
+        async || Ok(status(&scene.world).await?["canary"]["digest"] == digest(&good(2)));
+    scene.world.until("the canary", has_started).await?;
+    let scene = scene.recreate(&canary()).await?;
+    assert!(
+        scene
+            .restore()
+            .await?
+            .contains("wait until you end the canary")
+    );
+    let scene = scene.restart_with(json!({})).await?;
+    let is_held = async || {
+        Ok(status(&scene.world)
+            .await?
+            .to_string()
+            .contains("has interrupted the canary"))
+    };
+    scene.world.until("the hold", is_held).await?;
+    assert_eq!(scene.recorder.runs(), []);
+    let mut pinned = canary();
+    pinned["spec"]["module"]["digest"] = json!(digest(&good(1)));
+    scene.world.apply(&pinned).await?;
+    scene.assert_only(&good(1)).await?;
+    scene.world.stop().await
+}
+
+#[tokio::test]
 async fn a_suspension_stops_the_last_good_revision() -> Result<()> {
     let scene = Scene::start(&configurator(), &good(1)).await?;
     let mut typo = configurator();
@@ -232,6 +262,12 @@ async fn a_suspension_stops_the_last_good_revision() -> Result<()> {
     typo["spec"]["suspend"] = json!(true);
     scene.world.apply(&typo).await?;
     scene.until("ModuleLoaded", "HandlerMissing").await?;
+    assert!(
+        status(&scene.world)
+            .await?
+            .to_string()
+            .contains("generation 1 stays suspended")
+    );
     let runs = scene.recorder.runs().len();
     scene.world.apply(&config_map("late", "1")).await?;
     tokio::time::sleep(Duration::from_millis(300)).await;
@@ -246,7 +282,11 @@ async fn a_suspension_stops_the_last_good_revision() -> Result<()> {
 #[tokio::test]
 async fn a_revision_outlives_the_start_of_a_deletion() -> Result<()> {
     let mut held = configurator();
-    held["metadata"]["finalizers"] = json!(["example.com/hold"]);
+    let member = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "{name}"}});
+    held["spec"]["sets"] = json!({});
+    held["spec"]["parameters"]["write"] =
+        json!({"desired": {"entries": [{"name": "member", "object": member}]}});
+    held["spec"]["capabilities"]["kubernetes"] = json!([{"apiGroups": [""], "resources": ["secrets"], "namespaces": ["shop"], "verbs": ["apply", "get", "delete", "watch"]}]);
     let scene = Scene::start(&held, &good(1)).await?;
     held["spec"]["chain"]["phases"][1]["handler"] = json!("typo");
     scene.world.apply(&held).await?;
@@ -272,6 +312,8 @@ async fn no_revision_runs_after_a_later_one() -> Result<()> {
         let scene = scene.restart_with(later).await?;
         scene.until("Ready", "ModuleInvalid").await?;
         assert_eq!(scene.recorder.runs(), []);
+        let scene = scene.recreate(&configurator()).await?;
+        assert_eq!(scene.restore().await?, "");
         scene.world.stop().await?;
     }
     Ok(())

@@ -301,7 +301,10 @@ pub fn pod(number: usize) -> String {
 
 /// Returns whether a key is a ledger record, the key that names the owner of the prefix, or the test's end marker.
 fn is_internal_key(key: &str) -> bool {
-    key.starts_with("ledger/") || key == "owner" || key == "end"
+    key.starts_with("ledger/")
+        || key == "owner"
+        || key == "end"
+        || configurator_tests::world::is_revision_key(key)
 }
 
 /// Returns the host's connection to the API. Its user agent is `name`, which identifies it in the audit log.
