@@ -9,7 +9,7 @@ use super::{Report, Restore, invalid};
 use crate::resource::Configurator;
 use crate::rollout::canary;
 use crate::rollout::last_good::bytes::StoredBytes;
-use crate::rollout::last_good::{AllRecords, Record, Revision, RevisionStore};
+use crate::rollout::last_good::{AllRecords, Doubt, Record, Revision, RevisionStore, spec_digest};
 use crate::rollout::source_code::history::SourceHistory;
 
 impl Restore<'_> {
@@ -32,9 +32,18 @@ impl Restore<'_> {
         let mut record = inherited
             .map(|(_, record)| record.clone())
             .unwrap_or_default();
+        let spec = found.clone().resolved().spec;
+        let seen_spec = record.seen_spec.replace(spec_digest(&spec));
+        if let Some(revision) = &mut record.revision {
+            let unseen = (seen_spec != record.seen_spec).then_some(Doubt::UnseenSpec);
+            revision.doubt = unseen
+                .or(revision.doubt)
+                .or(revision.canary.as_ref().map(|_| Doubt::Canary));
+        }
         let may_wait = canary::policy(found).is_some()
             && (earlier.is_some() || found.labels().contains_key(RESTORE_LABEL));
         report.stores.push(match &record.revision {
+            Some(Revision { doubt: Some(Doubt::UnseenSpec), .. }) => format!("{name}: do not fall back to the last good revision, which may be older than the restored spec"),
             Some(Revision { canary: Some(canary), .. }) => format!("{name}: wait until you end the canary {}; its status says how", canary.digest()),
             Some(revision) => format!("{name}: continue with the last good revision, which has the module {}", revision.stable.digest()),
             None if may_wait => format!("{name}: no last good revision was restored, so the declared module runs for all objects, without a canary"),
@@ -49,9 +58,8 @@ impl Restore<'_> {
             .map_or(0, |time| time.0.as_second());
         record.seen = found.metadata.generation.unwrap_or_default();
         if let Some((revision, (from, _))) = record.revision.as_mut().zip(inherited) {
-            revision.is_restored = true;
             // Generations start again with a new uid.
-            revision.generation = if revision.spec == found.clone().resolved().spec {
+            revision.generation = if revision.spec == spec {
                 record.seen
             } else {
                 0

@@ -42,6 +42,8 @@ pub(crate) struct Record {
     pub(crate) created: i64,
     /// The newest generation that the storing host has seen.
     pub(crate) seen: i64,
+    /// The [`spec_digest`] of that generation. It tells a restore, which has no status, whether the record was up to date.
+    pub(crate) seen_spec: Option<String>,
     /// `None` if `configurator restore` has found no record, or a host has found the revision outdated.
     pub(crate) revision: Option<Revision>,
     /// The canaries that were rolled back, oldest first.
@@ -58,12 +60,27 @@ pub(crate) struct Revision {
     pub(crate) stable: KeptModule,
     /// The canary in progress. Without it, the stable module would prune the members that only the canary returns.
     pub(crate) canary: Option<KeptModule>,
-    /// True from `configurator restore` until a host runs the Configurator.
-    pub(crate) is_restored: bool,
+    /// Set by `configurator restore`, until a host runs the Configurator.
+    pub(crate) doubt: Option<Doubt>,
     /// The modules of `spec.modules`.
     pub(crate) additional: BTreeMap<String, KeptModule>,
     /// The module to which `configurator rollback` returns.
     pub(crate) previous: Option<KeptModule>,
+}
+
+/// The reason why a restored revision runs only if a person selects it.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub(crate) enum Doubt {
+    /// New uids select other objects for the canary, and those that leave it would lose the members that only it returns.
+    Canary,
+    /// No storing host has seen the restored spec, so a later revision may have run.
+    UnseenSpec,
+}
+
+pub(crate) fn spec_digest(spec: &ConfiguratorSpec) -> String {
+    configurator_guest::bytes::ModuleBytes::from(json!(spec).to_string().into_bytes())
+        .digest()
+        .to_string()
 }
 
 /// A module of a revision.

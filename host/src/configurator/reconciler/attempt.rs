@@ -16,7 +16,7 @@ use crate::host_context::HostContext;
 use crate::modules::SourceError;
 use crate::resource;
 use crate::rollout::canary;
-use crate::rollout::last_good::{AllRecords, Record, RevisionStore};
+use crate::rollout::last_good::{AllRecords, Doubt, Record, RevisionStore};
 use crate::telemetry::metrics::Series;
 
 /// The reason of a refusal that `configurator restore` ends.
@@ -109,7 +109,7 @@ impl Attempt {
                     .await?;
             }
             if let Some(record) = &record {
-                check_canary(resource, record, &loaded.module.digest().to_string())?;
+                check_doubt(resource, record, Some(&loaded.module.digest().to_string()))?;
             }
             keep_texts(host, loaded, &self.in_use).await
         };
@@ -196,9 +196,8 @@ impl Attempt {
         {
             return Fallback::Needless;
         }
-        if let (Some(record), Some(canary), false) =
-            (record.as_ref(), revision.canary_digest(), refusal.is_denial)
-            && let Err(held) = check_canary(newest, record, canary)
+        if let Some(record) = record.as_ref().filter(|_| !refusal.is_denial)
+            && let Err(held) = check_doubt(newest, record, None)
         {
             return Fallback::Refused(held);
         }
@@ -239,32 +238,36 @@ impl Attempt {
     }
 }
 
-/// Refuses to run a canary after a restore that has interrupted one. New uids select other objects, and those that leave the canary would
-/// lose the members that only it returns.
-fn check_canary(
+/// Refuses to use a revision that a restore has doubted: beside the `declared` module, or else in its place.
+fn check_doubt(
     resource: &resource::Configurator,
     record: &Record,
-    digest: &str,
+    declared: Option<&str>,
 ) -> Result<(), Refusal> {
-    let restored = record
+    let Some((revision, doubt)) = record
         .revision
         .as_ref()
-        .filter(|revision| revision.is_restored);
-    let Some((canary, stable)) =
-        restored.and_then(|revision| Some((revision.canary_digest()?, revision.stable.digest())))
+        .and_then(|revision| Some((revision, revision.doubt?)))
     else {
         return Ok(());
     };
-    if digest == stable
-        || record
-            .rejected
-            .iter()
-            .any(|rejected| rejected.digest == digest)
-    {
-        return Ok(());
-    }
+    let stable = revision.stable.digest();
+    let is_rejected = record
+        .rejected
+        .iter()
+        .any(|rejected| Some(&*rejected.digest) == declared);
+    let cause = match doubt {
+        _ if declared == Some(stable) => return Ok(()),
+        Doubt::Canary if is_rejected => return Ok(()),
+        Doubt::Canary => {
+            "the restore has interrupted the canary, and new uids would select other objects for it"
+        }
+        Doubt::UnseenSpec => {
+            "the stored revision is older than the restored spec, so a later one may have run"
+        }
+    };
     let message = format!(
-        "the restore has interrupted the canary {canary}, and new uids would select other objects for it; to give all objects the declared module, remove spec.module.rollout; to give them the stable one, run `configurator rollback {} --to {stable}`",
+        "{cause}; declare a module that can run, without spec.module.rollout, or give all objects the stored one with `configurator rollback {} --to {stable}`",
         resource.key()
     );
     Err(Refusal::temporary(REVISION_HELD, message))

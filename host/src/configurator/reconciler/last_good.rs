@@ -143,8 +143,12 @@ impl Reconciler {
         let Some(record) = record else {
             return;
         };
-        let own = &mut self.last_good;
         let is_last = record.last_good(resource.status.as_ref()).is_some();
+        if record.revision.is_some() && !is_last && self.last_good.is_stored_last != Some(false) {
+            let message = "the host does not fall back to the stored revision, because the status shows that a later one may have run";
+            self.publish_warning(resource, "RevisionOutdated", message.to_owned());
+        }
+        let own = &mut self.last_good;
         own.is_stored_last = record.revision.as_ref().map(|_| is_last);
         if let Some(revision) = record.revision {
             if self.observed.stable.is_none() {
@@ -295,12 +299,14 @@ impl Update {
         let earlier = kept.records.read().await?.unwrap_or_default();
         let mut record = Record {
             seen: self.seen,
+            seen_spec: (resource.metadata.generation == Some(self.seen))
+                .then(|| crate::rollout::last_good::spec_digest(&resource.spec)),
             ..earlier.clone()
         };
         add_rejected(&mut record.rejected, self.rejected);
         if self.is_outdated {
             // Another host may have stored a revision meanwhile.
-            record.seen = earlier.seen;
+            (record.seen, record.seen_spec) = (earlier.seen, earlier.seen_spec.clone());
             record.revision = earlier.last_good(resource.status.as_ref()).cloned();
         }
         let mut exported = None;
@@ -315,7 +321,7 @@ impl Update {
                 additional: loaded.additional.clone(),
                 stable,
                 canary: self.canary,
-                is_restored: false,
+                doubt: None,
                 previous,
             };
             exported = Some(

@@ -84,7 +84,6 @@ async fn a_broken_spec_hides_no_trouble_of_the_running_generation() -> Result<()
     world.apply(&configurator).await?;
     world.settled(&["a"]).await?;
     configurator["spec"]["watch"]["fields"] = json!(["["]);
-    configurator["spec"]["suspend"] = true.into();
     world.apply(&configurator).await?;
     until_reason(&world, "a", "Ready", "RunningPrevious").await?;
 
@@ -102,7 +101,6 @@ async fn a_broken_spec_hides_no_trouble_of_the_running_generation() -> Result<()
         ("StoresAvailable", "ConfigstoreUnavailable"),
         ("SourceAvailable", "SourceUnavailable"),
         ("StateKeyIntact", "StateKeyLost"),
-        ("Effective", "FieldsOverridden"),
         ("Degraded", "Invalid"),
     ] {
         until_reason(&world, "a", condition, reason).await?;

@@ -255,6 +255,25 @@ async fn a_canary_that_a_restore_interrupts_waits_for_a_person() -> Result<()> {
 }
 
 #[tokio::test]
+async fn no_revision_replaces_a_restored_spec_that_no_host_has_stored() -> Result<()> {
+    let scene = Scene::start(&configurator(), &good(1)).await?;
+    let mut unseen = configurator();
+    unseen["spec"]["chain"]["phases"][1]["handler"] = json!("typo");
+    let scene = scene.recreate(&unseen).await?;
+    assert!(scene.restore().await?.contains("do not fall back"));
+    let scene = scene.restart_with(json!({})).await?;
+    scene.until("Ready", "HandlerMissing").await?;
+    assert!(
+        status(&scene.world)
+            .await?
+            .to_string()
+            .contains("older than the restored spec")
+    );
+    assert_eq!(scene.recorder.runs(), []);
+    scene.world.stop().await
+}
+
+#[tokio::test]
 async fn a_suspension_stops_the_last_good_revision() -> Result<()> {
     let scene = Scene::start(&configurator(), &good(1)).await?;
     let mut typo = configurator();
@@ -276,6 +295,9 @@ async fn a_suspension_stops_the_last_good_revision() -> Result<()> {
         condition(&status(&scene.world).await?, "Effective")["status"],
         Value::Null
     );
+    typo["spec"]["suspend"] = json!(false);
+    scene.world.apply(&typo).await?;
+    scene.until("Effective", "FieldsOverridden").await?;
     scene.world.stop().await
 }
 
