@@ -139,6 +139,8 @@ impl Scene {
         let surplus: Vec<_> = activity
             .changes
             .iter()
+            // A revision has the creation time of its scene.
+            .filter(|(change, _)| !change.contains("/revision/last "))
             .filter_map(|(change, times)| {
                 let mut expected = expected.changes.get(change).copied().unwrap_or_default();
                 // A deleted Pod first enters the terminating state. The host does not always start a run for that state, because the Pod
