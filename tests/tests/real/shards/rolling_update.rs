@@ -35,7 +35,8 @@ impl Replica {
             ))
             .arg(kubeconfig)
             .arg("--modules")
-            .arg(modules.path());
+            .arg(modules.path())
+            .env("CONFIGURATOR_MODULE_COPIES", modules.path().join("copies"));
         let process = webhooks::serving(program, free_address()?, registered).start()?;
         Ok(Self {
             process,
@@ -44,12 +45,15 @@ impl Replica {
         })
     }
 
+    /// Provides a module that is too large for the store, so that each replica needs the file.
     fn provide_module(&self) -> Result<()> {
-        let name = "webhooks.wasm";
-        Ok(std::os::unix::fs::symlink(
-            guests::folder()?.join(name),
-            self.modules.path().join(name),
-        )?)
+        let mut module = std::fs::read(guests::folder()?.join("webhooks.wasm"))?;
+        // A custom section of 16 MiB
+        module.extend([0, 0x80, 0x80, 0x80, 0x08]);
+        module.resize(module.len() + (16 << 20), 0);
+        let [next, file] = ["next", "webhooks.wasm"].map(|name| self.modules.path().join(name));
+        std::fs::write(&next, module)?;
+        Ok(std::fs::rename(next, file)?)
     }
 
     /// Waits until the body at a path contains all parts.
