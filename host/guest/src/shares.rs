@@ -1,10 +1,10 @@
 //! Shares memory and long turns between teams. A *team* is a namespace of Configurators, or a namespace of a ClusterConfigurator's objects.
 //!
-//! A lone team may use everything. Once a call of another team has waited for [`PATIENCE`], running calls give way: the runtime aborts
+//! A lone team may use everything. Once a call of another team has waited for `PATIENCE`, running calls give way: the runtime aborts
 //! them, and runs them again later. That is safe because a handler is a pure function. A call gives way in two cases:
 //!
 //! - Its team has more calls in progress than the waiting team would have, not counting younger ones.
-//! - The waiting team has none, and the call has used [`QUANTUM`]. That time doubles with each abortion, so every call ends.
+//! - The waiting team has none, and the call has used `QUANTUM`. That time doubles with each abortion, so every call ends.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
