@@ -19,7 +19,7 @@ type App struct {
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
 	Spec AppSpec `json:"spec"`
-	// +kubebuilder:default={observedGeneration: -1}
+	// +kubebuilder:default={"observedGeneration":-1}
 	Status AppStatus `json:"status,omitempty"`
 }
 
