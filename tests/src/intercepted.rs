@@ -22,6 +22,11 @@ pub trait Interceptor: Send + Sync + 'static {
         None
     }
 
+    /// Returns the fault of a read below this prefix that must fail.
+    fn read_refusal(&self, _prefix: &str) -> Option<Fault> {
+        None
+    }
+
     /// Runs after a write.
     async fn after(&self) {}
 }
@@ -64,7 +69,10 @@ impl<I: Interceptor> ConfigStore for InterceptedStore<I> {
     }
 
     async fn scan(&self, prefix: &str) -> Result<Vec<(String, String)>, Fault> {
-        self.inner.scan(prefix).await
+        match self.interceptor.read_refusal(prefix) {
+            Some(fault) => Err(fault),
+            None => self.inner.scan(prefix).await,
+        }
     }
 
     async fn write(&self, writes: Vec<Write>, fences: &[Fence]) -> Result<(), Fault> {

@@ -36,9 +36,11 @@ impl Restore<'_> {
         let seen_spec = record.seen_spec.replace(spec_digest(&spec));
         if let Some(revision) = &mut record.revision {
             let unseen = (seen_spec != record.seen_spec).then_some(Doubt::UnseenSpec);
+            let canary = revision.canary.as_ref().map(|_| Doubt::Canary);
             revision.doubt = unseen
                 .or(revision.doubt)
-                .or(revision.canary.as_ref().map(|_| Doubt::Canary));
+                .or(canary)
+                .or(Some(Doubt::Restored));
         }
         let may_wait = canary::policy(found).is_some()
             && (earlier.is_some() || found.labels().contains_key(RESTORE_LABEL));

@@ -68,13 +68,15 @@ pub(crate) struct Revision {
     pub(crate) previous: Option<KeptModule>,
 }
 
-/// The reason why a restored revision runs only if a person selects it.
+/// The reason why a restored revision does not run as before.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Doubt {
     /// New uids select other objects for the canary, and those that leave it would lose the members that only it returns.
     Canary,
     /// No storing host has seen the restored spec, so a later revision may have run.
     UnseenSpec,
+    /// A host that stores no revision may have promoted another module of the same source, so no canary starts beside this one.
+    Restored,
 }
 
 pub(crate) fn spec_digest(spec: &ConfiguratorSpec) -> String {

@@ -236,13 +236,15 @@ async fn exits(mut spec: Value, script: Value, outputs: Vec<HandlerOutput>) -> R
             );
         }
     }
-    exits.extend(
-        // The script in the spec names a password.
-        configurator_tests::world::scan_runs(&*config, "")
-            .await?
-            .iter()
-            .map(|record| format!("{record:?}")),
-    );
+    for (key, mut value) in config.scan("").await? {
+        if key.ends_with("/revision/last") {
+            let mut record: Value = serde_json::from_str(&value)?;
+            // The script in the spec names a password.
+            record["revision"]["spec"]["parameters"] = Value::Null;
+            value = record.to_string();
+        }
+        exits.push(format!("{key} {value}"));
+    }
     exits.push(std::fs::read_to_string(log.path())?);
     Ok(exits.join("\n"))
 }

@@ -3,14 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write as _;
 use std::path::PathBuf;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use configurator_core::handler::{CallFault, HandlerOutput};
+use configurator_core::run::{Call, Run, RunEnd};
 use configurator_host::cluster::with_retries;
 use configurator_host::objects;
+use configurator_host::observer::RunObserver;
 use configurator_host::resource::ClusterConfigurator;
 use configurator_host::resource::object_set::{MemberSpec, ObjectSet, ObjectSetStatus};
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
@@ -38,9 +41,33 @@ const NODE: &str = "node";
 /// The maximum total size of the files in one ConfigMap, in bytes.
 const MAX_CONFIG_MAP_BYTES: usize = 500_000;
 
+/// Counts the lists of ConfigMaps. A run lists once, but the host may cancel it afterwards, if the Application changes.
+#[derive(Default)]
+struct Lists(Mutex<(u64, bool)>);
+
+impl Lists {
+    /// Returns the count, or `None` while a run is in progress.
+    fn when_idle(&self) -> Option<u64> {
+        let (count, is_running) = *self.0.lock().unwrap();
+        (!is_running).then_some(count)
+    }
+}
+
+impl RunObserver for Lists {
+    fn after_call(&self, _: &Run, call: &Call, _: &Result<HandlerOutput, CallFault>) {
+        let mut state = self.0.lock().unwrap();
+        *state = (state.0 + u64::from(call.handler == "root"), true);
+    }
+
+    fn on_run_end(&self, _: &Run, _: &RunEnd) {
+        self.0.lock().unwrap().1 = false;
+    }
+}
+
 /// A host that manages one Application.
 struct Scene {
     world: World,
+    lists: Arc<Lists>,
     name: &'static str,
     /// The namespace of the workloads.
     namespace: &'static str,
@@ -54,7 +81,11 @@ impl Scene {
 
     async fn start(servers: Servers, name: &'static str, namespace: &'static str) -> Result<Self> {
         let has_controllers = servers.server.is_none();
-        let world = World::start_scene(servers, name, LEASE, |builder| builder).await?;
+        let lists = Arc::new(Lists::default());
+        let world = World::start_scene(servers, name, LEASE, |builder| {
+            builder.observer(lists.clone())
+        })
+        .await?;
         if has_controllers {
             world
                 .apply(&json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": NODE}}))
@@ -72,6 +103,7 @@ impl Scene {
             .await?;
         Ok(Self {
             world,
+            lists,
             name,
             namespace,
             has_controllers,
@@ -227,12 +259,9 @@ impl Scene {
 
     /// Returns the number of member requests that the host has sent, or `None` while a run is in progress.
     fn requests(&self) -> Option<u64> {
-        let sum = |metric: &str| self.world.metric_sum(metric, "");
-        let calls = sum("configurator_calls_total");
-        let requests = sum("configurator_requests_total");
-        let is_idle = calls == sum("configurator_calls_total") && calls.is_multiple_of(2);
-        // Each run of the Application calls two handlers and lists the ConfigMaps once.
-        is_idle.then(|| requests - calls / 2)
+        let lists = self.lists.when_idle()?;
+        let requests = self.world.metric_sum("configurator_requests_total", "");
+        (self.lists.when_idle() == Some(lists)).then(|| requests - lists)
     }
 
     /// Waits until no run is in progress, and returns the number of member requests that the host has sent.

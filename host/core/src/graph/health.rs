@@ -74,10 +74,10 @@ fn by_generic_conditions(object: &Value) -> Option<Health> {
     }
 }
 
-struct Condition<'a>(&'a Value);
+pub(super) struct Condition<'a>(pub(super) &'a Value);
 
 impl Condition<'_> {
-    fn has_status(&self, status: &str) -> bool {
+    pub(super) fn has_status(&self, status: &str) -> bool {
         text(self.0, "/status") == status
     }
 
@@ -96,7 +96,7 @@ impl Condition<'_> {
     }
 }
 
-fn condition<'a>(object: &'a Value, kind: &str) -> Option<Condition<'a>> {
+pub(super) fn condition<'a>(object: &'a Value, kind: &str) -> Option<Condition<'a>> {
     let conditions = field::at(object, "/status/conditions")?.as_array()?;
     let found = conditions
         .iter()

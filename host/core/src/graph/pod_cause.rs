@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::health;
 use crate::field::{self, text};
 
 /// The reasons of a waiting container whose message comes from the kubelet's view of the Pod's spec.
@@ -17,8 +18,8 @@ fn items<'a>(value: &'a Value, pointer: &str) -> impl Iterator<Item = &'a Value>
 }
 
 fn condition<'a>(object: &'a Value, kind: &str, status: &str) -> Option<&'a Value> {
-    items(object, "/status/conditions")
-        .find(|found| text(found, "/type") == kind && text(found, "/status") == status)
+    let found = health::condition(object, kind)?;
+    found.has_status(status).then_some(found.0)
 }
 
 /// Returns the reason why a Deployment or a ReplicaSet cannot create Pods.

@@ -14,6 +14,9 @@ static FRAMING: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(&format!("{before}|{after}|{hook}")).ok()
 });
 
+/// The fields that hold users' data, in which every character counts.
+const DATA: [&str; 5] = ["config", "data", "metadata", "spec", "stringData"];
+
 pub(crate) fn without_framing(mut golden: Value) -> Value {
     visit(&mut golden);
     golden
@@ -23,7 +26,15 @@ fn visit(value: &mut Value) {
     match (value, &*FRAMING) {
         (Value::String(text), Some(framing)) => *text = framing.replace_all(text, "").into_owned(),
         (Value::Object(fields), _) => {
-            fields.values_mut().for_each(visit);
+            for (name, field) in &mut *fields {
+                if name
+                    .split('.')
+                    .next()
+                    .is_some_and(|name| !DATA.contains(&name))
+                {
+                    visit(field);
+                }
+            }
             // The outcome sorts Events by their whole text.
             if let Some(Value::Array(events)) = fields.get_mut("events")
                 && events
@@ -41,6 +52,13 @@ fn visit(value: &mut Value) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_data_of_an_object_counts_in_full() {
+        let object =
+            serde_json::json!({"end": {"objects": [{"data": {"text": "see (main.py:5)"}}]}});
+        assert_eq!(without_framing(object.clone()), object);
+    }
 
     #[test]
     fn only_the_text_of_a_failure_counts() {

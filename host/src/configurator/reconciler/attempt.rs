@@ -84,11 +84,12 @@ impl Attempt {
             edited = checked.texts.edited(&checked.client, host.seed);
             // A running worker already has the stable module, so the host need not fetch it.
             let needs_stable = !self.has_worker && canary::policy(resource).is_some();
+            let mut unread = None;
             if needs_stable {
-                record = self
-                    .read_record()
-                    .await
-                    .or_else(|refusal| self.last_digest.as_ref().map(|_| None).ok_or(refusal))?;
+                match self.read_record().await {
+                    Ok(read) => record = read,
+                    Err(refusal) => unread = Some(refusal),
+                }
             }
             let stored = record
                 .as_ref()
@@ -103,6 +104,12 @@ impl Attempt {
             let loaded = load(host, checked, resource, earlier).await;
             self.series
                 .module_loaded(host.clock.now().since(started_at));
+            // Only the stable module of the status needs no record, which may forbid a canary.
+            let is_stable =
+                |loaded: &LoadedConfigurator| Some(&*loaded.module.digest().to_string()) == last;
+            if let Some(refusal) = unread.filter(|_| !loaded.as_ref().is_ok_and(is_stable)) {
+                return Err(loaded.err().filter(|own| own.is_denial).unwrap_or(refusal));
+            }
             let loaded = loaded?;
             if needs_stable && last.is_none() && record.is_none() {
                 self.check_restored(loaded.module.digest().to_string())
@@ -258,7 +265,11 @@ fn check_doubt(
         .any(|rejected| Some(&*rejected.digest) == declared);
     let cause = match doubt {
         _ if declared == Some(stable) => return Ok(()),
-        Doubt::Canary if is_rejected => return Ok(()),
+        Doubt::Canary | Doubt::Restored if is_rejected => return Ok(()),
+        Doubt::Restored if declared.is_none() => return Ok(()),
+        Doubt::Restored => {
+            "the restored revision does not know the declared module, which may have run for all objects before the backup"
+        }
         Doubt::Canary => {
             "the restore has interrupted the canary, and new uids would select other objects for it"
         }

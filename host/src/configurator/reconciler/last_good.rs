@@ -40,6 +40,8 @@ pub(super) struct LastGood {
     known: Vec<KeptModule>,
     /// The digest of the canary, as of the last time that a worker ran.
     canary: Option<String>,
+    /// Whether this host has had a worker. One that only serves the webhooks of a revision ends no doubt about it.
+    has_run: bool,
     pub(super) rejected: Vec<RolledBackStatus>,
     /// Whether the stored revision was the last good one when this host read it. `None` if it has read none.
     is_stored_last: Option<bool>,
@@ -70,6 +72,7 @@ struct Update {
     seen: i64,
     /// True if a later revision may have run. A restore drops the status that shows this, so the revision must go.
     is_outdated: bool,
+    has_run: bool,
     canary: Option<KeptModule>,
     rejected: Vec<RolledBackStatus>,
 }
@@ -177,6 +180,7 @@ impl Reconciler {
     fn wanted_update(&mut self) -> Option<Update> {
         let (own, observed) = (&mut self.last_good, &self.observed);
         if self.worker.is_some() {
+            own.has_run = true;
             let running = self.canary.running.as_ref();
             own.canary = running.map(|canary| canary.candidate.digest().to_string());
         }
@@ -205,6 +209,7 @@ impl Reconciler {
         (running.is_some() || own.is_stored_last.is_some()).then(|| Update {
             is_outdated: running.is_none() && own.is_stored_last == Some(false),
             running,
+            has_run: own.has_run,
             seen: observed.generation,
             canary: own
                 .canary
@@ -321,7 +326,11 @@ impl Update {
                 additional: loaded.additional.clone(),
                 stable,
                 canary: self.canary,
-                doubt: None,
+                doubt: earlier
+                    .revision
+                    .as_ref()
+                    .and_then(|revision| revision.doubt)
+                    .filter(|_| !self.has_run),
                 previous,
             };
             exported = Some(

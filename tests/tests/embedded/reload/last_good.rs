@@ -1,11 +1,16 @@
 //! A new host, which has no copy of any module, continues with the stored revision.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
+use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::layers::Write;
 use configurator_host::modules::{ModuleDirectory, ModuleSources};
 use configurator_host::restore::{Options, carry_over};
+use configurator_host::sinks::configstore::Fence;
 use configurator_tests::guests::{digest, scripted, variant};
+use configurator_tests::intercepted::{InterceptedStore, Interceptor};
 use configurator_tests::run_recorder::RunRecorder;
 use configurator_tests::world::{self, Servers, StoreLocation, World};
 use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
@@ -251,6 +256,58 @@ async fn a_canary_that_a_restore_interrupts_waits_for_a_person() -> Result<()> {
     pinned["spec"]["module"]["digest"] = json!(digest(&good(1)));
     scene.world.apply(&pinned).await?;
     scene.assert_only(&good(1)).await?;
+    scene.world.stop().await
+}
+
+struct UnreadableRevision;
+
+#[async_trait::async_trait]
+impl Interceptor for UnreadableRevision {
+    async fn before(&self, _: &[Write], _: &[Fence]) {}
+
+    fn read_refusal(&self, prefix: &str) -> Option<Fault> {
+        world::is_revision_key(prefix)
+            .then(|| Fault::new(FaultKind::ConfigstoreUnavailable, "no answer"))
+    }
+}
+
+#[tokio::test]
+async fn no_canary_starts_while_its_record_cannot_be_read() -> Result<()> {
+    let mut scene = Scene::start(&canary(), &good(1)).await?;
+    scene.servers.config = Arc::new(InterceptedStore::new(
+        scene.servers.config,
+        UnreadableRevision,
+    ));
+    // The status names this module as the stable one, so the record could add nothing.
+    let scene = scene.restart_with(json!({})).await?;
+    scene.assert_only(&good(1)).await?;
+    let scene = scene
+        .restart_with(json!({"moduleDigest": digest(&good(2))}))
+        .await?;
+    scene.until("Ready", "CheckFailed").await?;
+    assert_eq!(scene.recorder.runs(), []);
+    scene.world.stop().await
+}
+
+#[tokio::test]
+async fn no_canary_starts_beside_a_restored_revision() -> Result<()> {
+    let scene = Scene::start(&canary(), &good(1)).await?;
+    scene.world.begin_stop().await;
+    // A host of 0.3.0 may have promoted this module before the backup.
+    scene.publish(&good(2))?;
+    let mut restored = canary();
+    restored["metadata"]["labels"] = json!({"velero.io/restore-name": "a"});
+    let scene = scene.recreate(&restored).await?;
+    scene.restore().await?;
+    let scene = scene.restart_with(json!({})).await?;
+    scene.until("Ready", "RevisionHeld").await?;
+    assert_eq!(scene.recorder.runs(), []);
+    scene.publish(&good(1))?;
+    scene.assert_only(&good(1)).await?;
+    scene.publish(&good(2))?;
+    let has_started =
+        async || Ok(status(&scene.world).await?["canary"]["digest"] == digest(&good(2)));
+    scene.world.until("the canary", has_started).await?;
     scene.world.stop().await
 }
 

@@ -4,12 +4,14 @@ use std::cell::Cell;
 use std::net::SocketAddr;
 
 use anyhow::{Context as _, Result, ensure};
+use configurator_core::layers::Write;
 use configurator_host::resource::definitions;
+use configurator_host::sinks::configstore::{ConfigStore as _, KubernetesRecordStore};
 use configurator_tests::controlplane::ControlPlaneOptions;
 use configurator_tests::guests;
 use configurator_tests::program::Program;
 use configurator_tests::webhooks::{self, NAMESPACE, file, free_address, manifest, review};
-use configurator_tests::world::apply;
+use configurator_tests::world::{StoreLocation, apply};
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use serde_json::{Value, json};
@@ -360,8 +362,28 @@ async fn a_new_host_serves_the_webhook_that_a_denied_edit_has_left() -> Result<(
     apply(client, &tenant).await?;
     until_status(client, &tenant, "WatchNotAllowed").await?;
     drop(host);
+    // A restore's doubt about the revision ends only when it runs.
+    let store = KubernetesRecordStore::new(
+        client.clone(),
+        NAMESPACE,
+        StoreLocation::default().open().await?.config,
+    );
+    let read = async || {
+        let (key, record) = store.scan("effects/").await?.pop().context("no record")?;
+        anyhow::Ok((key, serde_json::from_str::<Value>(&record)?))
+    };
+    let (key, mut record) = read().await?;
+    (record["revision"]["doubt"], record["seen_spec"]) = (json!("Canary"), Value::Null);
+    store
+        .write(vec![Write::Put(key, record.to_string())], &[])
+        .await?;
     let _host = start()?;
     until_attempt(client, "shop", json!({"size": 1}), "blue").await?;
+    until_contains("sha256", async || {
+        Ok(read().await?.1["seen_spec"].to_string())
+    })
+    .await?;
+    assert_eq!(read().await?.1["revision"]["doubt"], "Canary");
     apply(client, &policy(false, &["watch", "patch"])).await?;
     until_unregistered(&installation.cluster).await
 }
