@@ -22,7 +22,7 @@ RUN NODE_PATH=/tools/node_modules CONFIGURATOR_NODE_MODULES=/tools/node_modules 
 FROM docker.io/library/python:3.13-slim-bookworm AS python
 WORKDIR /tools
 COPY tests/modules/tools/requirements.txt .
-RUN python -m venv venv && venv/bin/pip install --constraint requirements.txt componentize-py tzdata
+RUN python -m venv venv && venv/bin/pip install --constraint requirements.txt componentize-py Jinja2 PyYAML tzdata
 COPY --from=build /source/target/dist/configurator /usr/local/bin/configurator
 RUN CONFIGURATOR_PYTHON_VENV=/tools/venv configurator build --interpreter python
 

@@ -8,27 +8,21 @@ items:
     spec:
       <<: &shared
         module:
-          source:
-            language: javascript
-            inline: |
-              import { desiredEntry, desiredSet, handlers, Output, reconciler } from 'configurator-sdk';
+          javascript: |
+            import { desiredEntry, desiredSet, handlers, Output, reconciler } from 'configurator-sdk';
 
-              function protect({ kind, metadata, spec }) {
-                const budget = {
-                  apiVersion: 'policy/v1',
-                  kind: 'PodDisruptionBudget',
-                  metadata: { name: `${metadata.name}-${kind.toLowerCase()}` },
-                  spec: { selector: spec.selector, maxUnavailable: 1 },
-                };
-                return new Output().desired(desiredSet([desiredEntry('budget', budget, { readyWhen: 'exists' })]));
-              }
+            function reconcile({ kind, metadata, spec }) {
+              const budget = {
+                apiVersion: 'policy/v1',
+                kind: 'PodDisruptionBudget',
+                metadata: { name: `${metadata.name}-${kind.toLowerCase()}` },
+                spec: { selector: spec.selector, maxUnavailable: 1 },
+              };
+              return new Output().desired(desiredSet([desiredEntry('budget', budget, { readyWhen: 'exists' })]));
+            }
 
-              export default handlers({ protect: reconciler(protect) });
-        chain: {phases: [{name: protect}]}
-        sets: {}
-        capabilities:
-          kubernetes:
-            - {apiGroups: [policy], resources: [poddisruptionbudgets], namespaces: ["*"], verbs: [apply, delete, get, watch]}
+            export default handlers({ reconcile: reconciler(reconcile) });
+        manages: [{apiVersion: policy/v1, kind: PodDisruptionBudget}]
       watch: &watch {apiVersion: apps/v1, kind: Deployment, labelSelector: {matchLabels: {example.com/budget: "true"}}}
   - <<: *configurator
     metadata: {name: statefulset-budgets}

@@ -11,4 +11,4 @@ spec:
     validate: {handler: validate}
     convert: {handler: convert}
   capabilities:
-    kubernetes: [{apiGroups: [batch], resources: [jobs], namespaces: ["*"], verbs: [list, create, delete]}]
+    kubernetes: [{apiGroups: [batch], resources: [jobs], namespaces: [SameAsObject], verbs: [list, create, delete]}]

@@ -3,26 +3,20 @@ kind: ClusterConfigurator
 metadata: {name: hello}
 spec:
   watch: {apiVersion: v1, kind: Namespace}
-  chain: {phases: [{name: reconcile}]}
-  sets: {}
-  deletion: {sets: Delete}
-  capabilities:
-    kubernetes: [{apiGroups: [""], resources: [configmaps], namespaces: ["*"], verbs: [apply, get, delete, watch]}]
+  manages: [{apiVersion: v1, kind: ConfigMap}]
   module:
-    source:
-      language: javascript
-      inline: |
-        import { desired, handlers, reconciler } from 'configurator-sdk';
+    javascript: |
+      import { desired, handlers, reconciler } from 'configurator-sdk';
 
-        function reconcile(namespace) {
-          return desired({
-            greeting: {
-              apiVersion: 'v1',
-              kind: 'ConfigMap',
-              metadata: { name: 'greeting' },
-              data: { text: `hello, ${namespace.metadata.name}` },
-            },
-          });
-        }
+      function reconcile(namespace) {
+        return desired({
+          greeting: {
+            apiVersion: 'v1',
+            kind: 'ConfigMap',
+            metadata: { name: 'greeting' },
+            data: { text: `hello, ${namespace.metadata.name}` },
+          },
+        });
+      }
 
-        export default handlers({ reconcile: reconciler(reconcile) });
+      export default handlers({ reconcile: reconciler(reconcile) });

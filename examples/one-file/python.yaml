@@ -3,22 +3,16 @@ kind: ClusterConfigurator
 metadata: {name: hello}
 spec:
   watch: {apiVersion: v1, kind: Namespace}
-  chain: {phases: [{name: reconcile}]}
-  sets: {}
-  deletion: {sets: Delete}
-  capabilities:
-    kubernetes: [{apiGroups: [""], resources: [configmaps], namespaces: ["*"], verbs: [apply, get, delete, watch]}]
+  manages: [{apiVersion: v1, kind: ConfigMap}]
   module:
-    source:
-      language: python
-      inline: |
-        from configurator_sdk.cluster import desired, reconciler
+    python: |
+      from configurator_sdk.cluster import desired, reconciler
 
-        @reconciler
-        def reconcile(namespace, cluster):
-            return desired(greeting={
-                "apiVersion": "v1",
-                "kind": "ConfigMap",
-                "metadata": {"name": "greeting"},
-                "data": {"text": f"hello, {namespace.name}"},
-            })
+      @reconciler
+      def reconcile(namespace, cluster):
+          return desired(greeting={
+              "apiVersion": "v1",
+              "kind": "ConfigMap",
+              "metadata": {"name": "greeting"},
+              "data": {"text": f"hello, {namespace.name}"},
+          })

@@ -6,10 +6,8 @@ spec:
   watch: {apiVersion: example.com/v1, kind: Postgres, resyncPeriod: 30m}
   module: {file: postgres.wasm}
   serviceAccountName: postgres-operator
-  chain: {phases: [{name: reconcile}]}
-  sets: {}
+  manages: [{apiVersion: v1, kind: Service}, {apiVersion: apps/v1, kind: StatefulSet}]
   statusConditions: true
-  cache: {reads: true, dependencies: true}
   # Room for a dump of 8 MiB.
   limits: {inputSize: 16Mi, outputSize: 12Mi, memory: 192Mi, deadline: 10s}
   endpoints:
@@ -21,5 +19,3 @@ spec:
     http: [{hosts: ["s3.example.com"], methods: [PUT, HEAD]}]
     kubernetes:
       - {apiGroups: [""], resources: [secrets], names: ["*-login"], verbs: [get, create, replace]}
-      - {apiGroups: [""], resources: [services], verbs: [apply, get, delete, watch]}
-      - {apiGroups: [apps], resources: [statefulsets], verbs: [apply, get, delete, watch]}

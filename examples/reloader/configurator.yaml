@@ -14,5 +14,5 @@ spec:
   cache: {reads: true, dependencies: true}
   capabilities:
     kubernetes:
-      - {apiGroups: [""], resources: [configmaps, secrets], namespaces: ["*"], verbs: [get]}
-      - {apiGroups: [apps], resources: [deployments], namespaces: ["*"], verbs: [apply]}
+      - {apiGroups: [""], resources: [configmaps, secrets], namespaces: [SameAsObject], verbs: [get]}
+      - {apiGroups: [apps], resources: [deployments], namespaces: [SameAsObject], verbs: [apply]}

@@ -182,6 +182,7 @@ pub fn check(
     let mut rules = capabilities(&spec.capabilities)?;
     rules.endpoints = endpoints::check(&spec.endpoints, &key)?;
     rules.keep_endpoint_fields(&mut watch.fields);
+    namespace::resolve_scope(&mut rules, spec, &key.namespace)?;
     let mut partition = Partition::default();
     if key.namespace.is_empty() {
         namespace::check_partitions(&mut rules)?;

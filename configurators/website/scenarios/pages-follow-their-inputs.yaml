@@ -1,5 +1,4 @@
 description: A page shows the notice, is repaired, and goes with its Website
-recovery: true
 manifests: [../crd.yaml, ../sample.yaml]
 steps:
   - apply: {apiVersion: v1, kind: ConfigMap, metadata: {name: notice, namespace: shop}, data: {text: closed on Monday}}

@@ -1,5 +1,4 @@
 description: A Deployment and a StatefulSet of one name get a budget each, which goes with its owner
-recovery: true
 objects:
   - &workload
     apiVersion: apps/v1

@@ -1,5 +1,4 @@
 description: The store refuses the first upload, and the status shows only the second
-recovery: true
 manifests: [../definition.yaml, ../sample.yaml]
 exec:
   - {command: [psql], stdout: "synced\n"}

@@ -1,5 +1,4 @@
 description: A password is due at 08:05. The response of psql is lost, and a later run promotes the staged password
-recovery: true
 manifests: [../definition.yaml]
 objects:
   - apiVersion: v1

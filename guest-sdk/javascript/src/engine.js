@@ -8,6 +8,35 @@ export function installPolyfills(global = globalThis) {
   global.TextEncoder ??= Utf8Encoder;
   global.TextDecoder ??= Utf8Decoder;
   global.console ??= console();
+  if (global.Intl === undefined) {
+    refuseLocales(global);
+  }
+}
+
+/** Makes the methods throw whose locale and options the engine would ignore, such as a time zone. */
+function refuseLocales({ Array, BigInt, Date, Number, String }) {
+  const methods = [
+    [Array, 'toLocaleString'],
+    [BigInt, 'toLocaleString'],
+    [Date, 'toLocaleDateString'],
+    [Date, 'toLocaleString'],
+    [Date, 'toLocaleTimeString'],
+    [Number, 'toLocaleString'],
+    [String, 'localeCompare'],
+    [String, 'toLocaleLowerCase'],
+    [String, 'toLocaleUpperCase'],
+  ];
+  for (const [{ prototype }, name] of methods) {
+    const original = prototype[name];
+    const first = name === 'localeCompare' ? 1 : 0;
+    const value = function (...values) {
+      if (values.slice(first).some((given) => given !== undefined)) {
+        throw new RangeError(`${name} takes no locale and no options, because the engine has no Intl and no time zones`);
+      }
+      return original.apply(this, values);
+    };
+    Object.defineProperty(prototype, name, { value, writable: true, configurable: true });
+  }
 }
 
 /** Reseeds `Math.random`. The same seed gives the same numbers. */

@@ -7,7 +7,7 @@ from typing import Any
 
 from componentize_py_types import Err  # type: ignore[import-not-found]
 
-from . import _cached_reads, _warm_up, handlers, wire
+from . import _cached_reads, _streams, _warm_up, handlers, wire
 from ._well_formed import well_formed
 from .errors import HandlerError
 from .inputs import Input
@@ -33,11 +33,14 @@ class Handler:
         """Calls a handler."""
         # One byte marks the end of the runtime's seeding, so that `random` stays stable when `secrets` is fresh.
         os.urandom(1)
+        _streams.begin()
         try:
             output: wire.HandlerOutput = well_formed(handlers.call(handler, Input(input)).to_wire())
         except HandlerError as error:
             placed = error.with_place() if isinstance(error, handlers._Uncaught) else error
             raise Err(well_formed(placed.to_wire())) from error
+        finally:
+            _streams.end()
         return output
 
 
@@ -46,6 +49,7 @@ def prepare() -> None:
 
     Every instance of the module starts with the memory that this function leaves, and pays for each page that it changes.
     """
+    _streams.install()
     _warm_up.run(Handler().handle)
     if _cached_reads.is_needed:
         _cached_reads.try_read = try_read

@@ -10,6 +10,7 @@ from datetime import timedelta
 from typing import Any
 
 from . import kubernetes, wire
+from ._checks import checked, instance
 from ._options import constant
 from .errors import milliseconds
 from .wire import OnConflict, OnDelete, OnExisting, OnImmutable, TerminationPolicy
@@ -32,7 +33,7 @@ def desired_entry(
     depends_on: Iterable[str] = (),
     ready_when: wire.Readiness | None = None,
     failed_when: str | None = None,
-    timeout: timedelta | None = None,
+    timeout: timedelta | float | None = None,
     on_existing: OnExisting | None = None,
     on_conflict: OnConflict | None = None,
     on_immutable: OnImmutable | None = None,
@@ -52,7 +53,7 @@ def desired_entry(
     - `ignored_paths`: fields that the host ignores once the object exists, such as `.spec.replicas`.
     - `on_delete`: the policy for the member when the owner is deleted. Default: `OnDelete.WITH_OWNER`.
     """
-    return wire.DesiredEntry(
+    entry = wire.DesiredEntry(
         name,
         content if isinstance(content, _CONTENTS) else kubernetes.content(content),
         list(depends_on),
@@ -65,6 +66,7 @@ def desired_entry(
         list(ignored_paths),
         constant("on_delete", on_delete, "OnDelete.RETAIN"),
     )
+    return checked(entry)
 
 
 def desired_set(
@@ -97,14 +99,14 @@ def desired_set(
         termination = wire.Termination_Policy(constant("termination_policy", termination_policy, "TerminationPolicy.DELETE"))
     elif termination_policy_at is not None:
         termination = wire.Termination_Path(termination_policy_at)
-    orders = wire.Orders(list(provision), list(update), list(terminate))
+    orders = checked(wire.Orders(list(provision), list(update), list(terminate)))
     has_orders = orders.provision or orders.update or orders.terminate
     return wire.DesiredSet(
-        list(entries),
+        [instance(entry, wire.DesiredEntry, "an entry") for entry in entries],
         allow_empty,
-        termination,
+        None if termination is None else checked(termination, name="the termination policy"),
         orders if has_orders else None,
-        list(pre_terminate),
+        [instance(request, wire.ResourceRequest, "an item of pre_terminate") for request in pre_terminate],
     )
 
 

@@ -3,6 +3,7 @@
 from datetime import timedelta
 
 from . import wire
+from ._checks import checked
 
 __all__ = ["HandlerError"]
 
@@ -10,9 +11,9 @@ __all__ = ["HandlerError"]
 class HandlerError(Exception):
     """The error that a handler raises when it cannot produce an output.
 
-    Unless the error is `fatal`, the host calls the handler again after `retry_after`, or the Configurator's backoff. Use a fatal error for
-    a failure that the same input always causes. The phase then fails immediately. In a machine, the host looks up `code` in the
-    Configurator's `errorCodes`.
+    Unless the error is `fatal`, the host calls the handler again after `retry_after`, or the Configurator's backoff. A number counts as
+    seconds. Use a fatal error for a failure that the same input always causes. The phase then fails immediately. In a machine, the host
+    looks up `code` in the Configurator's `errorCodes`.
 
     Any other exception of a handler counts as a retryable error, with the exception's name and message.
     """
@@ -22,14 +23,14 @@ class HandlerError(Exception):
         message: str,
         *,
         fatal: bool = False,
-        retry_after: timedelta | None = None,
+        retry_after: timedelta | float | None = None,
         code: str | None = None,
     ) -> None:
         super().__init__(message)
-        self.message = message
+        self.message = str(message)
         self.fatal = fatal
-        self.retry_after = retry_after
-        self.code = code
+        self.retry_after = _duration(retry_after)
+        self.code = None if code is None else checked(code, str, "code")
 
     @classmethod
     def of_wire(cls, error: wire.HandlerError) -> "HandlerError":
@@ -42,6 +43,15 @@ class HandlerError(Exception):
         return wire.HandlerError(self.message, self.fatal, milliseconds(self.retry_after), self.code)
 
 
-def milliseconds(span: timedelta | None) -> int | None:
-    """Converts a duration to the contract's format: whole milliseconds, never negative."""
+def _duration(span: timedelta | float | None) -> timedelta | None:
+    if span is None or isinstance(span, timedelta):
+        return span
+    if isinstance(span, bool) or not isinstance(span, int | float):
+        raise TypeError(f"a duration must be a number of seconds or a timedelta, not {type(span).__name__}")
+    return timedelta(seconds=span)
+
+
+def milliseconds(span: timedelta | float | None) -> int | None:
+    """Converts a duration or a number of seconds to the contract's format: whole milliseconds, never negative."""
+    span = _duration(span)
     return None if span is None else max(0, span // timedelta(milliseconds=1))

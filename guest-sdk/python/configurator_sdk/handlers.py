@@ -7,6 +7,7 @@ from collections.abc import Callable
 from typing import Any, NamedTuple, TypeVar
 
 from . import document, log, wire
+from ._checks import checked
 from .errors import HandlerError
 from .inputs import Input
 from .outputs import Output
@@ -60,7 +61,7 @@ def handler(
             raise ValueError(f"two handlers have the name {name!r}")
         schema = None if parameters_schema is None else document.text(parameters_schema)
         limits = None if capabilities is None else document.text(capabilities)
-        described = wire.HandlerDescription(name, description, view, accepts, schema, limits)
+        described = checked(wire.HandlerDescription(name, description, view, accepts, schema, limits))
         _HANDLERS[name] = _Handler(run, described)
         return run
 

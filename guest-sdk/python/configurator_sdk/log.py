@@ -1,11 +1,12 @@
 """Writes lines to the host's log.
 
-The host adds the Configurator, the phase and the run's id to each line. It drops lines that exceed its limits: 1,000 lines and 64 KiB per
-call, and 4 KiB per line. Outside a module, lines go to standard error.
+The host adds the Configurator, the object, the phase and the run's id to each line. It drops lines that exceed its limits: 1,000 lines and
+64 KiB per call, and 4 KiB per line. `print` and `logging` write to the same log. Outside a module, lines go to standard error.
 """
 
 import sys
 
+from ._checks import checked
 from ._well_formed import well_formed
 from .wire import Level
 
@@ -22,7 +23,7 @@ except ImportError:
 
 def line(level: Level, message: str, /, **fields: object) -> None:
     """Logs a line with fields, which stay separate from the message in structured logs."""
-    _send(level, well_formed(message), well_formed([(name, str(value)) for name, value in fields.items()]))
+    _send(checked(level, Level, "level"), well_formed(str(message)), well_formed([(name, str(value)) for name, value in fields.items()]))
 
 
 def trace(message: str, /, **fields: object) -> None:

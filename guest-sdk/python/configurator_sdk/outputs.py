@@ -5,6 +5,7 @@ from datetime import timedelta
 from typing import Any
 
 from . import document, wire
+from ._checks import checked, instance
 from ._options import constant
 from .errors import HandlerError, milliseconds
 from .wire import BatchErrorStrategy, EventType, ExecuteStrategy, ObjectKey, ObjectRef
@@ -22,7 +23,7 @@ class Output:
     """
 
     def __init__(self, *requests: wire.ResourceRequest) -> None:
-        self.requests: list[wire.ResourceRequest] = list(requests)
+        self.requests: list[wire.ResourceRequest] = _requests(requests)
         """The requests. Each name must be unique within the output and must differ from every `group_by`."""
         self._wire = wire.HandlerOutput(
             wire.Requests(None, self.requests, None),
@@ -42,7 +43,7 @@ class Output:
 
     def request(self, *requests: wire.ResourceRequest) -> "Output":
         """Adds requests."""
-        self.requests.extend(requests)
+        self.requests.extend(_requests(requests))
         return self
 
     def serial(self) -> "Output":
@@ -62,17 +63,19 @@ class Output:
 
     def batch_error_strategy(self, strategy: BatchErrorStrategy) -> "Output":
         """Sets how the host handles failed requests that have a `group_by` and no `on_error`. Default: the failures are caught."""
-        self._wire.requests.batch_error_strategy = constant("strategy", strategy, "BatchErrorStrategy.CATCH_ERROR")
+        self._wire.requests.batch_error_strategy = checked(
+            constant("strategy", strategy, "BatchErrorStrategy.CATCH_ERROR"), BatchErrorStrategy | None, "strategy"
+        )
         return self
 
     def pass_on(self, key: str, value: Any) -> "Output":
         """Passes a document to the next phase, which reads it with `Input.arg`."""
-        self._wire.pass_through_args.append((key, document.text(value)))
+        self._wire.pass_through_args.append((checked(key, str, "key"), document.text(value)))
         return self
 
     def status(self, status: Any, *, of: ObjectRef | None = None) -> "Output":
         """Merges this document into the object's status by server-side apply, at the end of the run. In a batch, `of` names the object."""
-        self._wire.statuses.append(wire.StatusUpdate(of, document.text(status)))
+        self._wire.statuses.append(checked(wire.StatusUpdate(of, document.text(status))))
         return self
 
     def event(
@@ -86,7 +89,7 @@ class Output:
         """Adds a Kubernetes Event about the object. The host publishes it once the requests of this phase have succeeded. In a batch, `of`
         names the object.
         """
-        self._wire.events.append(wire.Event(of, constant("type", type, "EventType.WARNING"), reason, message))
+        self._wire.events.append(checked(wire.Event(of, constant("type", type, "EventType.WARNING"), reason, message)))
         return self
 
     def data(self, data: Any) -> "Output":
@@ -106,10 +109,10 @@ class Output:
 
     def progress(self, percent: int, message: str) -> "Output":
         """Reports the handler's progress, from 0 to 100 percent."""
-        self._wire.progress = wire.Progress(max(0, min(100, percent)), message)
+        self._wire.progress = checked(wire.Progress(max(0, min(100, percent)), message))
         return self
 
-    def again(self, after: timedelta | None = None) -> "Output":
+    def again(self, after: timedelta | float | None = None) -> "Output":
         """Requeues the object after this delay. In a machine: enters this handler again, with the results of the requests."""
         self._wire.outcome = wire.Outcome_Again(milliseconds(after))
         return self
@@ -117,12 +120,12 @@ class Output:
     def wait(
         self,
         *,
-        after: timedelta | None = None,
+        after: timedelta | float | None = None,
         signals: Iterable[str] = (),
         objects: Iterable[ObjectKey] = (),
     ) -> "Output":
         """In a machine: waits without occupying memory in the host. The host enters this handler again at the first of these events."""
-        self._wire.outcome = wire.Outcome_Wait(wire.Wake(milliseconds(after), list(signals), list(objects)))
+        self._wire.outcome = wire.Outcome_Wait(checked(wire.Wake(milliseconds(after), list(signals), list(objects))))
         return self
 
     def failed(self, error: HandlerError) -> "Output":
@@ -141,7 +144,7 @@ class Output:
 
     def next_phase(self, phase: str) -> "Output":
         """In a machine: moves to this phase, regardless of the transitions."""
-        self._wire.next = phase
+        self._wire.next = None if phase is None else checked(phase, str, "phase")
         return self
 
     def desired(self, desired: wire.DesiredSet) -> "Output":
@@ -150,19 +153,23 @@ class Output:
 
         Takes a `desired_set`, or the set of `Input.plan`.
         """
-        self._wire.desired = desired
+        self._wire.desired = None if desired is None else instance(desired, wire.DesiredSet, "the set")
         return self
 
     def remove_from_plan(self, *names: str) -> "Output":
         """In a pipeline: removes from the plan the requests and entries with these names."""
-        self._wire.remove_from_plan.extend(names)
+        self._wire.remove_from_plan.extend(checked(name, str, "a name") for name in names)
         return self
 
     def read(self, *requests: wire.ResourceRequest) -> "Output":
         """In a pipeline: adds read-only requests. The host enters this handler again with the results, which `Input.answer` returns."""
-        self._wire.reads.extend(requests)
+        self._wire.reads.extend(_requests(requests))
         return self.again()
 
     def to_wire(self) -> wire.HandlerOutput:
         """Converts to the wire format, with every field. Useful in tests."""
         return self._wire
+
+
+def _requests(requests: Iterable[wire.ResourceRequest]) -> list[wire.ResourceRequest]:
+    return [instance(request, wire.ResourceRequest, "a request") for request in requests]

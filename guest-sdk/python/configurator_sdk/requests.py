@@ -4,6 +4,7 @@ from collections.abc import Iterable
 from datetime import timedelta
 
 from . import wire
+from ._checks import checked
 from ._options import constant
 from .errors import milliseconds
 from .wire import ObjectRef, OnError
@@ -43,7 +44,7 @@ def request(
     depends_on: Iterable[str] = (),
     ready_when: wire.Readiness | None = None,
     once: bool = False,
-    timeout: timedelta | None = None,
+    timeout: timedelta | float | None = None,
     partition: str | None = None,
 ) -> wire.ResourceRequest:
     """Creates a request with this name, which also names its result. The name must be unique within the output.
@@ -62,7 +63,7 @@ def request(
       namespace. A ClusterConfigurator may name the namespaces that a rule of its capabilities lists. Default: the Configurator's own
       partition.
     """
-    return wire.ResourceRequest(
+    created = wire.ResourceRequest(
         name,
         declarative,
         group_by,
@@ -76,3 +77,4 @@ def request(
         partition,
         operation,
     )
+    return checked(created)

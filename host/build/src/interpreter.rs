@@ -24,7 +24,7 @@ pub(crate) const WORLD_WIT: &str = include_str!("interpreter_world.wit");
 #[exclude = "*/node_modules/*"]
 #[exclude = "*/__pycache__/*"]
 #[exclude = "*/.*"]
-struct Projects;
+pub(crate) struct Projects;
 
 impl Build {
     /// Builds the interpreter of a language instead of the folder's module, with the tools that [`tools`](Self::tools) names.

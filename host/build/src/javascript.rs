@@ -18,7 +18,7 @@ use crate::module::{BuildContext, CompilerOutput};
 use crate::output::stdout_of;
 use crate::{getrandom, link, sdk, tool};
 
-const INSTALL_NODE: &str =
+pub(crate) const INSTALL_NODE: &str =
     "see https://nodejs.org/en/download, or, on Debian: sudo apt-get install nodejs npm";
 /// The oldest major version of Node.js that runs the packages.
 const OLDEST_NODE: u32 = 20;

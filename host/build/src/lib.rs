@@ -12,6 +12,9 @@
 pub mod builtin;
 pub mod component;
 pub mod error;
+#[cfg(feature = "languages")]
+#[doc(hidden)]
+pub mod installation;
 pub mod language;
 #[cfg(feature = "languages")]
 mod link;

@@ -34,6 +34,9 @@ pub struct BuildArgs {
     /// Build the interpreter of this language for a release, instead of a module. With go, DIR has the interpreter of charts.
     #[arg(long, hide = true, conflicts_with = "language")]
     interpreter: Option<Language>,
+    /// Build a missing interpreter into your cache, instead of a module. Needs Python, Node.js or Go, and downloads packages.
+    #[arg(long, value_name = "INTERPRETER", conflicts_with_all = ["folder", "output", "language", "interpreter"])]
+    builtin: Option<crate::builtin_modules::Interpreter>,
 }
 
 /// Create a module.
@@ -88,6 +91,11 @@ fn parse_dialect(text: &str) -> anyhow::Result<Dialect> {
 /// # Errors
 /// Fails if the build fails. The error explains how to fix the problem.
 pub fn build(args: &BuildArgs) -> anyhow::Result<ExitCode> {
+    if let Some(interpreter) = args.builtin {
+        let started_at = Instant::now();
+        print_built(&interpreter.build()?, started_at);
+        return Ok(ExitCode::SUCCESS);
+    }
     if args.language.or(args.interpreter).is_none() && crate::project::has_only_chart(&args.folder)
     {
         anyhow::ensure!(

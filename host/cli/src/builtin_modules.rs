@@ -5,12 +5,12 @@
 //! 1. the user's module folders;
 //! 2. `share/configurator/modules` of a release;
 //! 3. the output folder of `cargo xtask guests`;
-//! 4. the user's cache, into which the program builds a Rust module on first use.
+//! 4. the user's cache, into which the program builds a Rust module on first use, and an interpreter when the user asks.
 
 use std::path::PathBuf;
 
 use anyhow::Context as _;
-use configurator_build::builtin;
+use configurator_build::{BuiltModule, Language, builtin, installation};
 use configurator_guest::chart;
 use configurator_guest::source::{Interpreters, SourceLanguage};
 use configurator_host::modules::MAX_MODULE_SIZE;
@@ -75,30 +75,74 @@ pub fn interpreters(folders: &[PathBuf]) -> Interpreters {
         .with_charts(move || read(find_chart_interpreter(&for_charts)?))
 }
 
+/// An interpreter that the program builds when the user asks.
+#[derive(Clone, Copy, clap::ValueEnum)]
+pub enum Interpreter {
+    Python,
+    Javascript,
+    Chart,
+}
+
+impl Interpreter {
+    /// Returns its name, the tool that builds it, the language of its sources, and its file.
+    fn parts(self) -> (&'static str, &'static str, Language, &'static str) {
+        match self {
+            Self::Python => (
+                "python",
+                "Python",
+                Language::Python,
+                SourceLanguage::Python.interpreter_file(),
+            ),
+            Self::Javascript => (
+                "javascript",
+                "Node.js",
+                Language::JavaScript,
+                SourceLanguage::JavaScript.interpreter_file(),
+            ),
+            Self::Chart => ("chart", "Go 1.26", Language::Go, chart::INTERPRETER_FILE),
+        }
+    }
+
+    /// Builds the interpreter into the user's cache, where the program finds it from then on.
+    pub fn build(self) -> anyhow::Result<BuiltModule> {
+        let (.., language, file) = self.parts();
+        let cache = cache_folder()?;
+        Ok(with_progress(|progress| {
+            installation::build(language, file, &cache, progress)
+        })?)
+    }
+
+    fn find(self, folders: &[PathBuf]) -> Result<PathBuf, String> {
+        let (name, tool, _, file) = self.parts();
+        let own = release_folders().into_iter().chain(checkout_folder());
+        let built = cache_folder()
+            .into_iter()
+            .map(|cache| installation::folder(&cache));
+        let mut paths = folders
+            .iter()
+            .cloned()
+            .chain(own)
+            .chain(built)
+            .map(|folder| folder.join(file));
+        paths.find(|path| path.is_file()).ok_or_else(|| {
+            format!(
+                "no module folder has {file}; run `configurator build --builtin {name}`, which needs {tool}, or extract the whole archive of a release"
+            )
+        })
+    }
+}
+
 /// Returns the file of an interpreter, or says how to get it.
 pub fn find_interpreter(language: SourceLanguage, folders: &[PathBuf]) -> Result<PathBuf, String> {
-    let remedy = "install Node.js and Python and run `cargo xtask guests interpreters`";
-    find(language.interpreter_file(), folders, remedy)
+    match language {
+        SourceLanguage::Python => Interpreter::Python.find(folders),
+        SourceLanguage::JavaScript => Interpreter::Javascript.find(folders),
+    }
 }
 
 /// Returns the file of the interpreter of charts, or says how to get it.
 pub fn find_chart_interpreter(folders: &[PathBuf]) -> Result<PathBuf, String> {
-    let remedy = "install Go 1.26 and run `cargo xtask guests chart`";
-    find(chart::INTERPRETER_FILE, folders, remedy)
-}
-
-fn find(file: &str, folders: &[PathBuf], remedy: &str) -> Result<PathBuf, String> {
-    let own = release_folders().into_iter().chain(checkout_folder());
-    let mut paths = folders
-        .iter()
-        .cloned()
-        .chain(own)
-        .map(|folder| folder.join(file));
-    paths.find(|path| path.is_file()).ok_or_else(|| {
-        format!(
-            "no module folder has {file}; extract the whole archive of a release, or {remedy} in a checkout"
-        )
-    })
+    Interpreter::Chart.find(folders)
 }
 
 /// Appends the module folder of a release, so that a Configurator can name its modules, such as `manifests.wasm`.
@@ -132,10 +176,14 @@ fn release_folders() -> Vec<PathBuf> {
     roots.map(|root| root.join(RELEASED)).collect()
 }
 
-fn build(files: &[&str]) -> anyhow::Result<PathBuf> {
+fn cache_folder() -> anyhow::Result<PathBuf> {
     let cache = user_folder("XDG_CACHE_HOME", ".cache")
-        .context("cannot find a cache folder; set HOME or XDG_CACHE_HOME")?
-        .join("builtin");
+        .context("cannot find a cache folder; set HOME or XDG_CACHE_HOME")?;
+    Ok(cache.join("builtin"))
+}
+
+fn build(files: &[&str]) -> anyhow::Result<PathBuf> {
+    let cache = cache_folder()?;
     Ok(with_progress(|progress| {
         builtin::build(files, &cache, progress)
     })?)

@@ -78,6 +78,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         true => manifests::read(&args.files)?,
         false => manifests::read_with_definitions(&args.files)?,
     };
+    crate::source_code::warn_about_sources(&objects);
     crate::validate::check(&objects)?;
     let stores = Stores::outside_cluster(settings).await?;
     let mut awaited_url = None;

@@ -1,5 +1,6 @@
 //! `configurator simulate`.
 
+mod dry_run;
 mod verdict;
 
 use std::path::{Path, PathBuf};
@@ -14,9 +15,11 @@ use configurator_guest::runtime::GuestRuntime;
 use configurator_simulator::Simulator;
 use configurator_simulator::diagnosis::MissingRules;
 use configurator_simulator::explore::{Exploration, ExplorationReport};
-use configurator_simulator::scenario::Scenario;
+use configurator_simulator::scenario::{ConfiguratorSource, Scenario};
 
+use self::dry_run::Judge;
 use self::verdict::{Mode, Verdict};
+use crate::connection::ConnectionArgs;
 use crate::junit::{self, NonSuccessKind, TestCaseStatus};
 use crate::scenario_modules::ScenarioModules;
 use crate::style::{BAD, FAINT, GOOD, WAITING};
@@ -54,6 +57,13 @@ pub struct SimulateArgs {
     /// Seed for choosing pairs of faults. Default: a random seed, which the command prints so that you can repeat the run.
     #[arg(long, value_name = "N", requires = "explore")]
     seed: Option<u64>,
+    /// Also send the members and the CRDs to the cluster of this kubeconfig, as dry runs. Without this flag or --context, the command
+    /// contacts no cluster.
+    #[arg(long, value_name = "FILE")]
+    kubeconfig: Option<PathBuf>,
+    /// Send the dry runs to the cluster of this context.
+    #[arg(long, value_name = "NAME")]
+    context: Option<String>,
 }
 
 struct ScenarioResult {
@@ -115,9 +125,21 @@ pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
             exploration.max_calls
         );
     }
+    let cluster = ConnectionArgs {
+        kubeconfig: args.kubeconfig.clone(),
+        context: args.context.clone(),
+    };
+    let is_named = cluster.kubeconfig.is_some() || cluster.context.is_some();
+    let judge = is_named.then(|| Judge::connect(cluster)).transpose()?;
     let mut results = Vec::new();
     for file in files {
-        let scenario_result = runner.run(&file, args.mode, exploration.as_ref());
+        let mut scenario_result = runner.run(&file, args.mode, exploration.as_ref());
+        if let Some(judge) = &judge {
+            let verdict = &mut scenario_result.verdict;
+            let findings = judge.check(&verdict.sent)?;
+            verdict.failures.extend(findings.refused);
+            verdict.warnings.extend(findings.notes);
+        }
         print(&scenario_result);
         results.push(scenario_result);
     }
@@ -262,7 +284,11 @@ impl ScenarioRunner {
         let mut scenario = Scenario::read(file)?;
         scenario.warnings().iter().for_each(crate::input::warn);
         crate::compat::files::warn_if_old(&scenario);
-        result.lacks_recovery = !scenario.recovery;
+        result.lacks_recovery = !scenario.recovery && !scenario.has_short_form();
+        crate::source_code::warn_about_folding(&match &scenario.configurator {
+            ConfiguratorSource::File(file) => scenario.resolve_path(file),
+            ConfiguratorSource::Manifest(_) => file.to_owned(),
+        });
         result.description.clone_from(&scenario.description);
         if scenario.workloads {
             result.description += &format!(" (seed {})", scenario.seed);

@@ -1,5 +1,6 @@
 //! Finds the text of `spec.module.source` in the user's files.
 
+use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::path::Path;
 
@@ -79,7 +80,10 @@ impl<'a> Text<'a> {
                 .take(length)
                 .map(str::trim),
         );
-        let offset = offset_of(&lines, self.field, &self.content, line).unwrap_or_default();
+        let offset = [self.field, "python", "javascript"]
+            .into_iter()
+            .find_map(|field| offset_of(&lines, field, &self.content, line))
+            .unwrap_or_default();
         Some(format!("{}:{}", file.display(), start + offset))
     }
 }
@@ -96,6 +100,61 @@ fn offset_of(document: &[&str], field: &str, text: &str, line: usize) -> Option<
         let first = document.iter().position(has_key);
         first.filter(|_| first == document.iter().rposition(has_key))
     })
+}
+
+/// Warns about each place where a file gives source code as a folded block, in which YAML joins the lines.
+pub fn warn_about_folding(file: &Path) {
+    // A pipe cannot be read twice.
+    let bytes = file.is_file().then(|| manifest_files::load(file).ok());
+    let Some(bytes) = bytes.flatten() else { return };
+    let Ok(yaml) = configurator_yaml::decode(&bytes) else {
+        return;
+    };
+    for (index, line) in yaml.lines().enumerate() {
+        let mut words = line.split_whitespace();
+        if let (Some(field @ ("inline:" | "python:" | "javascript:")), Some(">" | ">-" | ">+")) =
+            (words.next(), words.next())
+        {
+            crate::input::warn(format_args!(
+                "{}:{}: `>` joins the lines of the source code, so a comment swallows the next line; write `{field} |`",
+                file.display(),
+                index + 1
+            ));
+        }
+    }
+}
+
+/// Warns about source code that the files seem to have, but that a host would not get as it is written.
+pub fn warn_about_sources(all: &[Manifest]) {
+    let configurators = || all.iter().filter(|manifest| manifest.is_configurator());
+    for file in BTreeSet::from_iter(configurators().map(|manifest| &manifest.file)) {
+        warn_about_folding(file);
+    }
+    let maps = all.iter().filter(|manifest| manifest.kind() == "ConfigMap");
+    let maps = Vec::from_iter(maps.map(Manifest::name));
+    for declared in configurators().filter_map(|manifest| manifest.configurator().ok()) {
+        for module in declared.spec.all_modules() {
+            let Some(wanted) = module.spec.source_config_map() else {
+                continue;
+            };
+            let has_hash = |name: &&&str| {
+                name.rsplit_once('-')
+                    .is_some_and(|(start, hash)| start == wanted.name && hash.len() == 10)
+            };
+            if let Some(found) = maps
+                .iter()
+                .find(has_hash)
+                .filter(|_| !maps.contains(&&*wanted.name))
+            {
+                crate::input::warn(format_args!(
+                    "{}: {}.source.configMap names {}, but the files have {found}; if kustomize generates it, set `options: {{disableNameSuffixHash: true}}` there",
+                    declared.key(),
+                    module.path(),
+                    wanted.name
+                ));
+            }
+        }
+    }
 }
 
 /// Moves the source code in the ConfigMap `map` into a Configurator's `manifest`. Returns false if no module refers to `map`.

@@ -53,6 +53,9 @@ pub struct ValidateArgs {
     /// Settings file for `run`, in TOML. Environment variables apply as they do for `run`.
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
+    /// Print the Configurators in the long form, as the host reads them. Loads no module.
+    #[arg(long, conflicts_with = "config")]
+    expand: bool,
 }
 
 /// Checks settings, Configurators and tests, and prints the errors. The checks are the same as those of `run`, the API and the host.
@@ -60,6 +63,9 @@ pub struct ValidateArgs {
 /// # Errors
 /// Fails if a file cannot be read.
 pub fn validate(args: &ValidateArgs) -> anyhow::Result<ExitCode> {
+    if args.expand {
+        return print_expansions(&args.files);
+    }
     let mut invalid = 0;
     let mut guest_memory = None;
     if let Some(file) = &args.config {
@@ -80,6 +86,21 @@ pub fn validate(args: &ValidateArgs) -> anyhow::Result<ExitCode> {
         0 => ExitCode::SUCCESS,
         _ => ExitCode::FAILURE,
     })
+}
+
+fn print_expansions(files: &[PathBuf]) -> anyhow::Result<ExitCode> {
+    let mut manifests = manifests::read(files)?;
+    check(&manifests)?;
+    manifests.retain(Manifest::is_configurator);
+    anyhow::ensure!(!manifests.is_empty(), "these files contain no Configurator");
+    for Manifest { mut object, .. } in manifests {
+        configurator_host::resource::short_form::expand(&mut object).map_err(anyhow::Error::msg)?;
+        outln!(
+            "---\n{}",
+            configurator_yaml::to_string(&object)?.trim_end_matches('\n')
+        );
+    }
+    Ok(ExitCode::SUCCESS)
 }
 
 /// Prints the name of the checked item and its errors.
@@ -157,6 +178,7 @@ fn validate_manifests(
     crate::webhooks::warn_about_scale(&manifests);
     crate::conversions::warn_about_missing_placeholders(&manifests);
     warn_about_ledgers(&manifests);
+    crate::source_code::warn_about_sources(&manifests);
     if !others.is_empty() {
         let kinds = BTreeSet::from_iter(others.iter().map(|manifest| manifest.kind()));
         let kinds = Escaped(Vec::from_iter(kinds).join(", "));

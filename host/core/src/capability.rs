@@ -6,6 +6,8 @@ mod exec;
 mod login;
 mod missing;
 pub mod protected;
+#[doc(hidden)]
+pub mod scope;
 
 use std::sync::Arc;
 
@@ -376,12 +378,19 @@ impl Capabilities {
         name: &str,
         verb: KubernetesVerb,
     ) -> Result<(), Fault> {
-        let allowed = self.kubernetes.iter().any(|rule| {
-            rule.verbs.contains(&verb) && rule.covers(group, plural, subresource, namespace, name)
-        });
-        if allowed {
+        let allows = |namespace: &str| {
+            self.kubernetes.iter().any(|rule| {
+                rule.verbs.contains(&verb)
+                    && rule.covers(group, plural, subresource, namespace, name)
+            })
+        };
+        if allows(namespace) {
             return Ok(());
         }
+        let advice = match self.has_scope() && allows(scope::SAME_AS_OBJECT) {
+            true => scope::ADVICE,
+            false => "",
+        };
         let subresource = subresource
             .map(|subresource| format!(", subresources: [{subresource}]"))
             .unwrap_or_default();
@@ -392,7 +401,7 @@ impl Capabilities {
             format!(", names: [{name}]")
         };
         Err(missing_rule(&format!(
-            "kubernetes: {{apiGroups: [{group:?}], resources: [{plural}]{subresource}, namespaces: [{namespace}]{names}, verbs: [{}]}}",
+            "kubernetes: {{apiGroups: [{group:?}], resources: [{plural}]{subresource}, namespaces: [{namespace}]{names}, verbs: [{}]}}{advice}",
             verb.name()
         )))
     }

@@ -22,6 +22,8 @@ pub mod owner_ties;
 #[doc(hidden)]
 pub mod ownership;
 #[doc(hidden)]
+pub mod released;
+#[doc(hidden)]
 pub mod replacement;
 pub mod store_mark;
 pub mod writes;

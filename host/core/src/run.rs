@@ -12,6 +12,7 @@ use self::identity::{jitter, run_id};
 use self::leaf::LeafRun;
 use self::pipeline::PipelineRun;
 use self::set::SetProgress;
+use crate::capability::Capabilities;
 use crate::ceiling::Ceiling;
 use crate::configurator::{Configurator, Phase};
 use crate::content::ContentDigest;
@@ -55,6 +56,7 @@ mod pipeline;
 mod results;
 mod rounds;
 mod set;
+mod unfollowed;
 mod unready;
 mod writes;
 
@@ -148,6 +150,8 @@ struct Effects {
 #[derive(Debug, Clone)]
 pub struct Run {
     configurator: Arc<Configurator>,
+    /// The rules of the run's object, if they differ from the Configurator's.
+    scoped: Option<Arc<Capabilities>>,
     ceiling: Arc<Ceiling>,
     members: Vec<RunMember>,
     chain: Chain,
@@ -211,7 +215,12 @@ impl Run {
             module,
         } = start;
         let secrets = configurator.secrets.clone();
+        let object = match &*members {
+            [member] => std::slice::from_ref(&member.key),
+            _ => &[],
+        };
         Self {
+            scoped: configurator.capabilities_of(object).map(Arc::new),
             configurator,
             ceiling,
             members,

@@ -47,9 +47,10 @@ pub fn plan(
         partition: &configurator.key.namespace,
     };
     output::check_reads(&reads, rules).map_err(|fault| fault.message)?;
+    let scoped = configurator.capabilities_of(std::slice::from_ref(object));
     let rules = PlanRules {
         configurator: &configurator.key,
-        capabilities: &configurator.capabilities,
+        capabilities: scoped.as_ref().unwrap_or(&configurator.capabilities),
         ceiling,
         namespace: &object.namespace,
         entry: EntryId {

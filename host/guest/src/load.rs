@@ -487,7 +487,7 @@ pub(crate) fn is_version(version: &str, line: &str) -> bool {
 
 fn check_description(description: &ModuleDescription) -> Result<(), String> {
     if description.handlers.is_empty() {
-        return Err("it lists no handler".into());
+        return Err("it lists no handler; in Python, put `@reconciler` above the function, and in JavaScript, name it in `handlers({…})`".into());
     }
     let mut names = BTreeSet::new();
     for handler in &description.handlers {

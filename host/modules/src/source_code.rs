@@ -35,7 +35,7 @@ pub const fn file_name(language: LanguageSpec) -> &'static str {
 /// Fails if the ConfigMap or its key is missing, or if the value is not text.
 pub fn text_in(map: Option<&ConfigMap>, location: &SourceConfigMapSpec) -> Result<String, String> {
     let (name, key) = (location.object(), &location.key);
-    let map = map.ok_or_else(|| format!("the ConfigMap {name} does not exist"))?;
+    let map = map.ok_or_else(|| format!("the ConfigMap {name} does not exist; if kustomize generates it, set `options: {{disableNameSuffixHash: true}}` there"))?;
     if let Some(text) = map.data.as_ref().and_then(|data| data.get(key)) {
         return Ok(text.clone());
     }

@@ -40,7 +40,8 @@ pub struct KubernetesRuleSpec {
     /// Subresources, such as `status`. If set, the rule does not grant access to the resource itself.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub subresources: Vec<String>,
-    /// Namespaces. `*` grants access to all namespaces and to cluster-scoped resources.
+    /// Namespaces. `*` grants access to all namespaces and to cluster-scoped resources. `[SameAsObject]` grants access only
+    /// to the namespace of the watched object, or to the watched Namespace. It is the default in the short form.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub namespaces: Vec<String>,
     /// Names of objects. Defaults to all.
@@ -147,6 +148,7 @@ pub struct ExtensionRuleSpec {
 #[serde(rename_all = "camelCase")]
 pub struct ExecRuleSpec {
     /// Namespaces of Pods. A namespaced Configurator and a ConfiguratorPolicy default to the Configurator's namespace.
+    /// `[SameAsObject]` means the namespace of the watched object, and is the default in the short form.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub namespaces: Vec<String>,
     /// Names of Pods.

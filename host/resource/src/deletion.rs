@@ -10,7 +10,8 @@ use super::chain::ChainPhaseSpec;
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct DeletionSpec {
-    /// The method that the host uses to detect deletions.
+    /// The method that the host uses to detect deletions. Defaults to `Ledger`. The short form defaults to `Finalizer`, except for Pods,
+    /// Nodes and Namespaces.
     #[serde(default)]
     pub by: DeletionBySpec,
     /// The chain of phases to run for a deleted object. If the list is empty, the host runs no deletion phases.
@@ -24,7 +25,7 @@ pub struct DeletionSpec {
     #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub timeout: Duration,
     /// The action to take on the desired sets when you delete the Configurator itself. A desired set consists of the members (objects, keys
-    /// and secrets) that the host maintains for one watched object, its owner.
+    /// and secrets) that the host maintains for one watched object, its owner. Defaults to `Block`, and to `Orphan` in the short form.
     #[serde(default)]
     pub sets: SetsDeletionSpec,
 }
@@ -38,7 +39,7 @@ pub enum SetsDeletionSpec {
     /// The host deletes the members of each set in reverse order, as if you had deleted the set's owner. The owners remain.
     Delete,
     /// The host keeps the members, and removes the marks that tie them to the set, such as labels and annotations. It deletes the
-    /// ObjectSets that list the members.
+    /// ObjectSets that list the members. A new Configurator with the same name takes the members back.
     Orphan,
 }
 

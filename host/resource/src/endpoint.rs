@@ -46,7 +46,7 @@ pub struct EndpointSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rate_limit: Option<rate_limit::EndpointRateLimitSpec>,
     /// Whether the server honors the header `Idempotency-Key`. With `Ignored`, a POST or PATCH without a response waits for a person. By
-    /// default, the host sends it again and publishes an Event.
+    /// default, the host sends it again and publishes an Event. The short form defaults to `Ignored`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub idempotency_keys: Option<IdempotencyKeysSpec>,
 }

@@ -25,6 +25,8 @@ mod reading;
 mod scope;
 mod secure_random;
 mod sets;
+#[doc(hidden)]
+pub mod short_form;
 pub mod size;
 mod source;
 mod status;
@@ -102,9 +104,9 @@ pub use self::watch::{EventSpec, RelatedSpec, RelationSpec, ScheduleSpec, WatchS
 )]
 #[serde(rename_all = "camelCase")]
 #[x_kube(
-    validation = Rule::new("has(self.chain) ? !has(self.machine) : has(self.machine) || has(self.webhooks)")
+    validation = Rule::new("has(self.chain) ? !has(self.machine) : has(self.machine) || has(self.webhooks) || has(self.manages) || has(self.reads)")
         .message("must have either a chain or a machine, or only webhooks"),
-    validation = Rule::new("self.deletion.by != 'Finalizer' || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])")
+    validation = Rule::new("!has(self.deletion) || !has(self.deletion.by) || self.deletion.by != 'Finalizer' || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])")
         .message("the host never places a finalizer on Pods, Nodes or Namespaces: use deletion.by: Ledger")
         .field_path(".deletion.by"),
     validation = Rule::new("!has(self.sets) || !has(self.chain) || !has(self.chain.batch)")

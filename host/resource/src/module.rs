@@ -12,8 +12,8 @@ use crate::source::{SourceConfigMapSpec, SourceSpec};
 #[derive(KubeSchema, Serialize, Deserialize, Clone, Debug, PartialEq, Default)]
 #[serde(rename_all = "camelCase")]
 #[x_kube(
-    validation = Rule::new("[has(self.file), has(self.configMap), has(self.oci), has(self.source)].exists_one(named, named)")
-        .message("a module needs one source: file, configMap, oci or source"),
+    validation = Rule::new("[has(self.file), has(self.configMap), has(self.oci), has(self.source), has(self.python), has(self.javascript)].exists_one(named, named)")
+        .message("a module needs one source: file, configMap, oci or source, which python and javascript abbreviate"),
     validation = Rule::new("!has(self.configMap) || has(self.digest)")
         .message("a module in a ConfigMap needs a digest")
 )]

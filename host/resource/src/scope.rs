@@ -106,12 +106,13 @@ pub fn is_configurator(object: &Value) -> bool {
 ///
 /// # Errors
 /// Fails if the object does not have the structure of a Configurator.
-pub fn read(object: Value) -> Result<Configurator, serde_json::Error> {
+pub fn read(mut object: Value) -> Result<Configurator, serde_json::Error> {
     if object.pointer("/spec/watch").is_some_and(Value::is_array) {
         return Err(serde::de::Error::custom(
             "spec.watch: must be one kind, not a list: use one Configurator for each kind; they can share a module and a file",
         ));
     }
+    crate::short_form::expand(&mut object).map_err(serde::de::Error::custom)?;
     let resource = counterpart::read::<Configurator, ClusterConfigurator>(object)?;
     Ok(resource.resolved())
 }

@@ -47,7 +47,10 @@ impl<'de, K: Resource<DynamicType = ()> + DeserializeOwned> Deserialize<'de> for
 
 fn read<K: Resource<DynamicType = ()> + DeserializeOwned>(mut object: Value) -> Result<K, String> {
     configurator_core::unreported::remove(&mut object);
-    let mut first_error = None;
+    let mut first_error = match &*K::kind(&()) {
+        "Configurator" | "ClusterConfigurator" => crate::short_form::expand(&mut object).err(),
+        _ => None,
+    };
     // The last attempts drop the spec, drop the status, and read the rest.
     for attempt in 0..MAX_DROPPED_FIELDS + 3 {
         let error = match serde_path_to_error::deserialize::<_, K>(&object) {

@@ -57,6 +57,15 @@ impl ClusterScript {
         self.unanswered.lock().iter().cloned().collect()
     }
 
+    pub(super) fn unused(&self) -> Vec<String> {
+        [
+            self.exec.unused("exec"),
+            self.logs.unused("logs"),
+            self.reviews.unused("reviews"),
+        ]
+        .concat()
+    }
+
     fn refuse(&self, request: &str, field: &str) -> Fault {
         let message =
             format!("the scenario has no response for {request}; add one under `{field}`");

@@ -24,6 +24,10 @@ impl ScriptedExtensions {
             responses: ScriptedResponses::new(responses, |response| response.times),
         }
     }
+
+    pub(super) fn unused(&self) -> Vec<String> {
+        self.responses.unused("extensions")
+    }
 }
 
 #[async_trait]

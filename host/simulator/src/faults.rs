@@ -1,6 +1,7 @@
 //! Scripted faults that the simulator injects in front of the sinks, and scripted HTTP endpoints. A *sink* is the part of the host that
 //! executes requests.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -20,11 +21,16 @@ use kube::{Client, ResourceExt as _};
 use parking_lot::Mutex;
 use serde_json::json;
 
+use crate::endless::EndlessFaults;
+use crate::members::SentMembers;
 use crate::responses::ScriptedResponses;
 use crate::scenario::{InjectedFault, InjectedResponse, ScriptedHttpResponse};
 
 /// The annotation that a simulated concurrent writer changes.
 pub(super) const TOUCHED_ANNOTATION: &str = "simulator.configurator.dev/touched";
+
+/// The number of requests that the message about an unused fault lists.
+const MAX_NAMED: usize = 10;
 
 /// The remaining faults of a scenario.
 pub(super) struct FaultScript {
@@ -35,6 +41,9 @@ pub(super) struct FaultScript {
     requests: Mutex<Vec<SeenRequest>>,
     /// True during the repeat pass, when all work is done and nothing should change.
     is_repeat_pass: AtomicBool,
+    pub(super) endless: EndlessFaults,
+    /// The members that the API has accepted.
+    pub(super) members: SentMembers,
     client: Client,
 }
 
@@ -58,6 +67,7 @@ impl FaultScript {
     pub(super) fn new(
         faults: &[InjectedFault],
         exploration_faults: &[InjectedFault],
+        endless: EndlessFaults,
         client: Client,
     ) -> Arc<Self> {
         let trigger = |fault: &InjectedFault| Trigger::new(fault.clone(), fault.after, fault.times);
@@ -66,6 +76,8 @@ impl FaultScript {
             exploration_faults: Mutex::new(exploration_faults.iter().map(trigger).collect()),
             requests: Mutex::default(),
             is_repeat_pass: AtomicBool::new(false),
+            endless,
+            members: SentMembers::default(),
             client,
         })
     }
@@ -73,6 +85,27 @@ impl FaultScript {
     /// Returns the requests observed so far.
     pub(super) fn requests(&self) -> Vec<SeenRequest> {
         self.requests.lock().clone()
+    }
+
+    /// Describes each fault that has affected no request.
+    pub(super) fn unused(&self) -> Vec<String> {
+        let names = BTreeSet::from_iter(self.requests().into_iter().map(|seen| seen.request));
+        let names = Vec::from_iter(names.iter().take(MAX_NAMED).map(|name| format!("{name:?}")));
+        let sent = match names.is_empty() {
+            true => "the host sent none".to_owned(),
+            false => format!("the requests include {}", names.join(", ")),
+        };
+        let all = self.faults.lock();
+        let unused = all
+            .iter()
+            .enumerate()
+            .filter(|(_, fault)| fault.hits() == 0);
+        Vec::from_iter(unused.map(|(index, fault)| {
+            format!(
+                "faults[{index}] for {:?} affected no request; {sent}",
+                fault.rule.request
+            )
+        }))
     }
 
     /// Starts the repeat pass, in which a restarted host processes the objects again. From now on, nothing should change and only the
@@ -176,6 +209,7 @@ impl FaultScript {
                 && glob::matches(&fault.object, &scope.object)
                 && (fault.attempts.is_empty() || fault.attempts.contains(&scope.attempt))
         })?;
+        self.endless.count(fault, scope);
         if let Some(response) = fault.answer {
             return Some(Injection::Response(response));
         }
@@ -285,6 +319,9 @@ impl Sink for FaultySink {
             _ => result.as_ref().is_ok_and(|response| response.changed),
         };
         self.script.record_request(operation, scope, has_changed);
+        if result.is_ok() {
+            self.script.members.record(operation);
+        }
         result
     }
 
@@ -304,6 +341,10 @@ impl ScriptedHttp {
         Self {
             responses: ScriptedResponses::new(responses, |response| response.times),
         }
+    }
+
+    pub(super) fn unused(&self) -> Vec<String> {
+        self.responses.unused("http")
     }
 }
 

@@ -24,12 +24,14 @@ pub mod compat;
 pub mod diagnosis;
 mod discovery;
 mod effects;
+mod endless;
 pub mod explore;
 mod extensions;
 mod faults;
 mod files;
 mod golden;
 pub mod loops;
+mod members;
 mod modules;
 #[doc(hidden)]
 pub mod needs;

@@ -58,6 +58,11 @@ impl ModuleNeeds {
         if let Value::Array(objects) = object {
             return objects.iter().for_each(|object| self.add(object));
         }
+        let mut object = object.clone();
+        if resource::is_configurator(&object) {
+            // Playing the scenario reports the mistake.
+            let _ = resource::short_form::expand(&mut object);
+        }
         let rules = object.pointer("/spec/capabilities/kubernetes");
         let rules = rules.and_then(Value::as_array).into_iter().flatten();
         let groups = rules.filter_map(|rule| rule.get("apiGroups")?.as_array());
@@ -65,7 +70,7 @@ impl ModuleNeeds {
         self.has_stages |= groups
             .filter_map(Value::as_str)
             .any(|group| group.starts_with(STAGES_GROUP) || group.contains('*'));
-        if let Ok(configurator) = resource::read(object.clone()) {
+        if let Ok(configurator) = resource::read(object) {
             let modules = configurator.spec.all_modules();
             let unpinned = modules.filter(|module| module.spec.digest.is_none());
             self.files

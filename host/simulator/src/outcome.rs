@@ -40,6 +40,17 @@ pub struct Outcome {
     pub(super) refusals: Vec<String>,
     /// A message for each command, log and review that the scenario has no response for.
     pub(super) unanswered: Vec<String>,
+    /// The parts of the scenario that have had no effect, if they fail it.
+    pub(super) ignored: Vec<String>,
+    /// Those parts if they do not fail it, and the reads that nothing follows.
+    #[doc(hidden)]
+    pub warnings: Vec<String>,
+    /// The CustomResourceDefinitions of the scenario, and each version of each member.
+    #[doc(hidden)]
+    pub sent: Vec<Value>,
+    /// The ServiceAccounts that exist at the end, as `namespace/name`.
+    #[doc(hidden)]
+    pub accounts: BTreeSet<String>,
     pub(super) rejected: Vec<RejectedMember>,
     /// The time of the first call of each run.
     pub(super) run_starts: Vec<Option<Timestamp>>,
@@ -172,15 +183,11 @@ impl Outcome {
                     "the object does not exist: {}",
                     kind_and_name(expected)
                 )),
-                Some(found) => {
-                    let mut paths = Vec::new();
-                    collect_mismatches(expected, found, &mut String::new(), &mut paths);
-                    unmet.extend(
-                        paths
-                            .into_iter()
-                            .map(|path| format!("{}: {path}", kind_and_name(expected))),
-                    );
-                }
+                Some(found) => unmet.extend(mismatches(expected, found).into_iter().map(
+                    |(path, difference)| {
+                        format!("{}: {path} {difference}", kind_and_name(expected))
+                    },
+                )),
             }
         }
         for (name, is_absent) in expect.absent.iter().zip(&self.expected_absences) {
@@ -232,6 +239,10 @@ impl Outcome {
                 unmet.push(format!("{object} failed permanently: {why}"));
             }
         }
+        // Another failure may be the reason why a part had no effect.
+        if unmet.is_empty() {
+            unmet.clone_from(&self.ignored);
+        }
         unmet
     }
 }
@@ -280,13 +291,23 @@ fn kind_and_name(object: &Value) -> String {
 
 /// Returns whether `found` has at least the fields of `expected`.
 pub(crate) fn has_fields(found: &Value, expected: &Value) -> bool {
+    mismatches(expected, found).is_empty()
+}
+
+/// Returns each path at which `found` does not match `expected`, with the difference.
+pub(crate) fn mismatches(expected: &Value, found: &Value) -> Vec<(String, String)> {
     let mut paths = Vec::new();
     collect_mismatches(expected, found, &mut String::new(), &mut paths);
-    paths.is_empty()
+    paths
 }
 
 /// Collects the paths at which `found` does not match `expected`. Lists must have the same length.
-fn collect_mismatches(expected: &Value, found: &Value, path: &mut String, paths: &mut Vec<String>) {
+fn collect_mismatches(
+    expected: &Value,
+    found: &Value,
+    path: &mut String,
+    paths: &mut Vec<(String, String)>,
+) {
     match (expected, found) {
         (Value::Object(expected), Value::Object(found)) => {
             for (name, expected) in expected {
@@ -295,7 +316,7 @@ fn collect_mismatches(expected: &Value, found: &Value, path: &mut String, paths:
                 path.push_str(name);
                 match found.get(name) {
                     Some(found) => collect_mismatches(expected, found, path, paths),
-                    None => paths.push(format!("{path} is absent, not {expected}")),
+                    None => paths.push((path.clone(), format!("is absent, not {expected}"))),
                 }
                 path.truncate(length);
             }
@@ -311,6 +332,6 @@ fn collect_mismatches(expected: &Value, found: &Value, path: &mut String, paths:
         (expected, found) if expected == found => {}
         // The reader turns `1.0` into `1`.
         (expected, found) if found.is_f64() && expected.as_f64() == found.as_f64() => {}
-        (expected, found) => paths.push(format!("{path} is {found}, not {expected}")),
+        (expected, found) => paths.push((path.clone(), format!("is {found}, not {expected}"))),
     }
 }

@@ -5,6 +5,7 @@
 mod audit;
 mod denials;
 mod final_state;
+mod ignored;
 mod inputs;
 pub(super) mod template;
 
@@ -26,6 +27,7 @@ use configurator_host::sinks::configstore::EmbeddedConfigStore;
 use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretGenerator};
 use kube::Client;
 use kube::api::{Api, ListParams};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
@@ -34,6 +36,7 @@ use crate::SimulatorError;
 use crate::cluster::ClusterScript;
 use crate::compat::Converter;
 use crate::diagnosis::Audit;
+use crate::endless::EndlessFaults;
 use crate::extensions::ScriptedExtensions;
 use crate::faults::{FaultScript, ScriptedHttp, SeenRequest};
 use crate::modules::PreparedModules;
@@ -90,6 +93,10 @@ pub(super) enum SettleError {
     )]
     TimeLimit(Duration),
     #[error(
+        "the scenario does not settle: {0}; give the fault `times`, or set a longer `limit` to wait"
+    )]
+    EndlessFault(String),
+    #[error(
         "the scenario did not settle within {0} handler calls; check for endless retries or loops"
     )]
     CallLimit(usize),
@@ -127,8 +134,9 @@ pub(super) fn play_with_faults(
         let limit: Duration = scenario.limit.into();
         let end = tokio::select! {
             end = tokio::time::timeout(limit, world.play(with_repeat_pass)) => {
-                end.map_or(Err(SettleError::TimeLimit(limit)), Ok)
+                end.map_err(|_| world.faults.endless.worst().map_or(SettleError::TimeLimit(limit), SettleError::EndlessFault))
             }
+            found = world.faults.endless.found() => Err(SettleError::EndlessFault(found)),
             max = recorder.too_many_calls() => Err(SettleError::CallLimit(max)),
             found = world.observer.loops.found_loop() => Err(SettleError::NoProgress(found)),
         };
@@ -178,6 +186,11 @@ struct World<'a> {
     pasted: MissingRules,
     converter: Converter,
     modules: PreparedModules,
+    /// True if a Configurator has the short form. The host then recovers from failures, and a part without an effect fails the scenario.
+    is_short: bool,
+    ignored: Mutex<ignored::Ignored>,
+    /// The CustomResourceDefinitions that the scenario has applied.
+    definitions: Mutex<Vec<Value>>,
 }
 
 struct RunningHost {
@@ -262,11 +275,19 @@ impl<'a> World<'a> {
             .map(resource::read)
             .collect::<Result<_, _>>()?;
         let modules = PreparedModules::fetch(scenario, &configurators, &declared.file).await?;
+        let timed = manifests
+            .iter()
+            .chain(&declared.others)
+            .chain(&scenario.objects);
+        let endless = EndlessFaults::new(timed, scenario.has_limit());
         Ok(Self {
+            is_short: manifests.iter().any(resource::short_form::is_short),
+            ignored: Mutex::default(),
+            definitions: Mutex::default(),
             scenario,
             guest,
             clock,
-            faults: FaultScript::new(&scenario.faults, injected, client.clone()),
+            faults: FaultScript::new(&scenario.faults, injected, endless, client.clone()),
             has_injected_faults: !injected.is_empty(),
             client,
             server,
@@ -309,7 +330,7 @@ impl<'a> World<'a> {
             .state_key(StateKey::new([0; 32]))
             .detect_restores(false)
             .predictable_random()
-            .recovery(self.scenario.recovery)
+            .recovery(self.recovers())
             .default_policy(DefaultPolicy::Allowed)
             .http_sink(self.http.clone())
             .decorate_sinks(move |sinks| match workloads {
@@ -332,6 +353,8 @@ impl<'a> World<'a> {
     /// Waits until the latest change has propagated and no work is left. If a run waits for an object, also waits until the
     /// host has read that object again.
     async fn settle(&self, running: &mut RunningHost) -> Result<(), BoxError> {
+        self.note_namespaces().await?;
+        self.faults.endless.set_waiting(true);
         self.settle_once(running).await?;
         if self.scenario.workloads {
             self.settle_workloads(running).await?;
@@ -341,7 +364,8 @@ impl<'a> World<'a> {
             tokio::time::sleep(MAX_POLL_INTERVAL).await;
             self.settle_once(running).await?;
         }
-        Ok(())
+        self.faults.endless.set_waiting(false);
+        self.note_namespaces().await
     }
 
     /// Waits until the API stops changing. Waiting for idle controllers is not enough, because they are also idle between two steps of a
@@ -376,6 +400,10 @@ impl<'a> World<'a> {
             .await?;
         tokio::time::sleep(PROPAGATION_DELAY).await;
         Ok(())
+    }
+
+    const fn recovers(&self) -> bool {
+        self.scenario.recovery || self.is_short
     }
 
     fn is_machine(&self) -> bool {

@@ -1,6 +1,6 @@
 //! Records the calls and outcomes of runs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use configurator_core::handler::{CallFault, CallLimits, HandlerInput, HandlerOutput};
@@ -31,6 +31,8 @@ pub(super) struct Recorder {
     calls: Option<Calls>,
     pub(super) effects: Mutex<Effects>,
     pub(super) uses: Mutex<Uses>,
+    /// The warnings about reads that nothing follows.
+    pub(super) unfollowed: Mutex<BTreeSet<String>>,
 }
 
 /// The recorded calls, which the explorer can repeat.
@@ -178,6 +180,7 @@ impl RunObserver for Recorder {
             self.effects.lock().after_call(run, call, result);
             if let Ok(output) = result {
                 self.uses.lock().record(run, output);
+                self.unfollowed.lock().extend(run.unfollowed_read(output));
             }
         }
         let context = &call.input.context;

@@ -21,4 +21,16 @@ impl<A: Clone> ScriptedResponses<A> {
     pub(super) fn next(&self, matches: impl Fn(&A) -> bool) -> Option<A> {
         Trigger::fire(self.0.lock().iter_mut(), matches).cloned()
     }
+
+    /// Describes each response that no request has received. `field` is the scenario's list.
+    pub(super) fn unused(&self, field: &str) -> Vec<String> {
+        let all = self.0.lock();
+        let unused = all
+            .iter()
+            .enumerate()
+            .filter(|(_, response)| response.hits() == 0);
+        Vec::from_iter(unused.map(|(index, _)| {
+            format!("{field}[{index}] answered no request; correct it, or remove it")
+        }))
+    }
 }

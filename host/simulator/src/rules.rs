@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use configurator_core::capability::Capabilities;
+use configurator_core::capability::scope::SAME_AS_OBJECT;
 use configurator_core::request::ObjectRef;
 use configurator_host::declaration;
 use configurator_host::objects::items;
@@ -94,8 +95,16 @@ impl fmt::Display for MissingRules {
             };
             let (fitting, outside): (Vec<_>, Vec<_>) =
                 merged(rules).into_iter().partition(|rule| rule.fits(key));
+            let is_scoped =
+                |rule: &Rule| rule.sink == KUBERNETES && rule.list(NAMESPACES).eq([SAME_AS_OBJECT]);
+            let remedy = match fitting.iter().any(is_scoped) {
+                true => {
+                    "lacks rules; list their kinds under `manages` or `reads`, or add them to its spec.capabilities"
+                }
+                false => "lacks rules; add them to its spec.capabilities",
+            };
             for (rules, problem) in [
-                (fitting, "lacks rules; add them to its spec.capabilities"),
+                (fitting, remedy),
                 (
                     outside,
                     "reaches outside its namespace; only a ClusterConfigurator can have these rules",
@@ -203,6 +212,7 @@ impl Rule {
         }
         for (list, items) in &mut self.lists {
             let widen = |item: &String| match list.as_str() {
+                NAMESPACES if item == SAME_AS_OBJECT => vec![item.clone()],
                 NAMESPACES if is_kubernetes && watched.contains(item) => watched.to_vec(),
                 NAMESPACES if is_kubernetes && !item.starts_with("kube-") => vec!["*".to_owned()],
                 // The name of a Pod ends in an ordinal or in generated parts.

@@ -40,7 +40,8 @@ pub struct Scenario {
     #[serde(default)]
     pub workloads: bool,
     /// True to let the host recover from failures as it does on a cluster, with early resyncs and continued deletions, and to record its
-    /// diagnostic Events. The scenario does not wait for these attempts, so let time pass with a step.
+    /// diagnostic Events. The scenario does not wait for these attempts, so let time pass with a step. With a Configurator in the short form, the
+    /// host always recovers.
     #[serde(default)]
     pub recovery: bool,
     /// The maximum number of handler calls for one object at one instant of virtual time. Exceeding it fails the scenario with `NoProgress`.
@@ -425,6 +426,19 @@ impl Scenario {
         scenario.steps.iter_mut().for_each(Step::shorten);
         crate::compat::upgrade(&mut scenario);
         Ok(scenario)
+    }
+
+    pub(crate) fn has_limit(&self) -> bool {
+        self.limit != default_limit()
+    }
+
+    /// Returns whether a Configurator under test has the short form.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_short_form(&self) -> bool {
+        let is_short = configurator_host::resource::short_form::is_short;
+        crate::files::declared(self)
+            .is_ok_and(|declared| declared.configurators.iter().any(is_short))
     }
 
     /// Returns the scenario's name, which is its file name without the extension.

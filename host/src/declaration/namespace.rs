@@ -2,7 +2,7 @@
 //!
 //! A *partition* is the part of the config store and the secret store that belongs to one namespace, or to all ClusterConfigurators.
 
-use configurator_core::capability::Capabilities;
+use configurator_core::capability::{Capabilities, scope};
 use configurator_core::configurator::Watch;
 use configurator_core::partition::is_namespace;
 use configurator_core::service_account::ServiceAccount;
@@ -76,6 +76,41 @@ pub(super) fn confine_watch(watch: &mut Watch, namespace: &str) -> Result<(), De
         ));
     }
     watch.namespaces = vec![namespace.to_owned()];
+    Ok(())
+}
+
+/// Gives the rules that hold in the namespace of the watched object their widest reach. `own` is the Configurator's namespace.
+pub(super) fn resolve_scope(
+    rules: &mut Capabilities,
+    spec: &ConfiguratorSpec,
+    own: &str,
+) -> Result<(), DeclarationError> {
+    let is_batched = spec
+        .chain
+        .as_ref()
+        .is_some_and(|chain| chain.batch.is_some());
+    let watches_namespaces = (&*spec.watch.api_version, &*spec.watch.kind) == ("v1", "Namespace");
+    for (path, namespaces) in rules.scoped_rules() {
+        if namespaces.len() > 1 {
+            let message = "SameAsObject must be the only item; name the other namespaces in a rule of their own";
+            return Err(invalid_field(&path, message));
+        }
+        if !own.is_empty() {
+            namespaces.clear();
+        } else if is_batched {
+            let message = "the objects of a batch have several namespaces, so the rule cannot hold in the namespace of one; list `namespaces`";
+            return Err(invalid_field(&path, message));
+        } else if watches_namespaces || spec.watch.namespaces.is_empty() {
+            namespaces.push("*".to_owned());
+        } else {
+            let watched = spec.watch.namespaces.iter();
+            namespaces.extend(
+                watched
+                    .filter(|name| *name != scope::SAME_AS_OBJECT)
+                    .cloned(),
+            );
+        }
+    }
     Ok(())
 }
 

@@ -730,6 +730,8 @@ impl Permissions {
     }
 
     fn scopes(&mut self, owner: &str, path: &str, namespaces: &[String]) -> Vec<Scope> {
+        let namespaces =
+            Vec::from_iter(configurator_core::capability::scope::reach(namespaces).cloned());
         if namespaces.iter().any(|name| matches_all(name)) {
             return vec![Scope::Everywhere];
         }

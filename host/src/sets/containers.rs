@@ -59,6 +59,12 @@ fn record_of(key: &MemberKey) -> String {
     )
 }
 
+/// Returns the key of the note on a released key or secret. No API group starts with `_`.
+fn note_of(key: &MemberKey) -> String {
+    let prefix = retained_prefix(key.partition().unwrap_or_default());
+    format!("{prefix}_released/{}/{}", key.group_kind().1, key.name())
+}
+
 /// The fate of a set's members in the current attempt.
 #[derive(PartialEq)]
 pub(super) struct Survivors {
@@ -105,13 +111,27 @@ impl MemberActions<'_> {
     /// Remembers a member that the host is about to release.
     pub(super) async fn record_retained(self, key: &MemberKey) -> Result<(), Fault> {
         let value = serde_json::to_string(key).map_err(|error| invalid(error.to_string()))?;
-        self.stores
-            .config
-            .write(
-                vec![Write::Put(record_of(key), value)],
-                Permit::fences_of(self.permit),
-            )
-            .await
+        let mut writes = vec![Write::Put(record_of(key), value)];
+        // An object carries its note itself.
+        if key.partition().is_some()
+            && let Some(note) = (MemberRequests { run: self.run }).release_note("")
+        {
+            writes.push(Write::Put(note_of(key), note));
+        }
+        let fences = Permit::fences_of(self.permit);
+        self.stores.config.write(writes, fences).await
+    }
+
+    /// Returns the [note](configurator_core::desired::released) on a released key or secret.
+    pub(super) async fn read_release_note(self, key: &MemberKey) -> Result<Option<String>, Fault> {
+        self.stores.config.get(&note_of(key)).await
+    }
+
+    /// Forgets the release of a key or a secret that belongs to a set again.
+    pub(super) async fn forget_release(self, key: &MemberKey) -> Result<(), Fault> {
+        let writes = vec![Write::Delete(note_of(key)), Write::Delete(record_of(key))];
+        let fences = Permit::fences_of(self.permit);
+        self.stores.config.write(writes, fences).await
     }
 
     /// Returns the outcome that takes the place of a container's deletion, or `None` if the host may delete it.

@@ -9,10 +9,11 @@ use std::sync::Arc;
 use configurator_core::desired::check::CheckedSet;
 use configurator_core::desired::helm_marks;
 use configurator_core::desired::marks::{self, SetId};
+use configurator_core::desired::released::Releaser;
 use configurator_core::desired::{Content, DesiredEntry, owner_ties};
 use configurator_core::document::Document;
 use configurator_core::field;
-use configurator_core::graph::entry::OnImmutable;
+use configurator_core::graph::entry::{OnExisting, OnImmutable};
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::members::Members;
 use configurator_core::graph::observation::{
@@ -317,6 +318,7 @@ impl LiveSet {
             let was_applied = self.has_current_entry(key) && !super::jobs::can_complete(key);
             self.members.change_standing(key, |standing| {
                 (standing.rollout, standing.is_kept) = (None, false);
+                standing.is_released = false;
                 standing.needs_repair |= was_applied;
             });
             if super::jobs::is_job(key) {
@@ -369,10 +371,19 @@ impl LiveSet {
         let is_kept = helm_marks::is_kept(object, owner);
         let needs_repair = differs
             && desired.is_some_and(|(_, entry)| seen.digest.as_deref() == Some(&*entry.digest));
+        let releaser = Releaser {
+            configurator: &self.stored.configurator_name,
+            owner: &self.stored.owner.uid,
+        };
+        // Taking back a key or a secret writes its value, which `create-only` forbids.
+        let is_released = desired.is_some_and(|(entry, _)| {
+            key.partition().is_none() || entry.on_existing != OnExisting::CreateOnly
+        }) && releaser.has_released(object)
+            && self.id.owner_for(object, releaser.owner) == MemberOwner::Unowned;
         let rollout = self.rollout(key, object);
         let has_new_standing = self.members.change_standing(key, |standing| {
             (standing.rollout, standing.needs_repair) = (rollout, needs_repair);
-            standing.is_kept = is_kept;
+            (standing.is_kept, standing.is_released) = (is_kept, is_released);
         });
         // Without the entries, the host cannot tell whether the content is right.
         if !differs && self.desired.is_some() {

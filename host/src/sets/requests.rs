@@ -5,6 +5,7 @@
 
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::desired::marks::{self, Marks, PRUNING};
+use configurator_core::desired::released::{self, Releaser};
 use configurator_core::desired::replacement::Purpose;
 use configurator_core::desired::{DesiredEntry, managed_fields, owner_ties};
 use configurator_core::document::Document;
@@ -168,6 +169,9 @@ impl<'a> MemberRequests<'a> {
         marks::remove(&mut owned);
         // The garbage collector would delete a member that still refers to its owner.
         self.remove_owner_reference(&mut owned);
+        if let Some(note) = self.release_note(uid) {
+            released::add(&mut owned, &note);
+        }
         let mut transfer = request(KubernetesVerb::Apply, key, kind);
         transfer.body = Some(document(&owned)?);
         transfer.precondition = Some(precondition(uid, None));
@@ -199,6 +203,21 @@ impl<'a> MemberRequests<'a> {
         let version = text(live, "/metadata/resourceVersion");
         apply.precondition = Some(precondition(text(live, "/metadata/uid"), Some(version)));
         self.authorize(apply, &manager).map(Some)
+    }
+
+    /// Returns the set's identity in the notes on released members.
+    pub(super) fn releaser(self) -> Option<Releaser<'a>> {
+        Some(Releaser {
+            configurator: self.configurator(),
+            owner: &self.run.members().first()?.uid,
+        })
+    }
+
+    /// Returns the note for the member with this uid, if the set releases it because the Configurator is being deleted.
+    pub(super) fn release_note(self, uid: &str) -> Option<String> {
+        let teardown = self.run.configurator().teardown();
+        teardown.filter(|teardown| teardown.keeps_members)?;
+        Some(self.releaser()?.note(uid))
     }
 
     fn remove_owner_reference(self, object: &mut Value) -> bool {

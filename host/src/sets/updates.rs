@@ -4,7 +4,7 @@ use configurator_core::desired::admission::{Deviation, deviations};
 use configurator_core::desired::adoption::earlier_deployers;
 use configurator_core::desired::ownership::{self, OwnedFields};
 use configurator_core::desired::{DesiredEntry, managed_fields, marks};
-use configurator_core::desired::{helm_marks, owner_ties};
+use configurator_core::desired::{helm_marks, owner_ties, released};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::entry::{OnExisting, OnImmutable};
@@ -137,7 +137,21 @@ impl<'a> Update<'a> {
         {
             attempt.live = self.read().await?;
         }
-        if self.is_unchanged(&attempt.live) {
+        let requests = MemberRequests {
+            run: self.actions.run,
+        };
+        let returns =
+            is_adopted && (requests.releaser()).is_some_and(|set| set.has_released(&attempt.live));
+        if returns {
+            let earlier = field_manager::of_released(&self.actions.run.configurator().key);
+            let is_source = |manager: &str| manager == earlier;
+            let fields =
+                managed_fields::transfer_ownership(&attempt.live, is_source, &self.manager);
+            self.reassign(fields, &mut attempt).await?;
+        }
+        // A member that returns is no adoption: other managers keep their fields, and what changed meanwhile is drift.
+        let (is_adopted, is_drift) = (is_adopted && !returns, is_drift || returns);
+        if !returns && self.is_unchanged(&attempt.live) {
             let has_drifted = !self
                 .drift(&self.desired(&attempt.live), &attempt.live)
                 .is_empty();
@@ -150,9 +164,10 @@ impl<'a> Update<'a> {
             attempt.keeps_admitted = true;
         }
         if is_adopted
-            || adoption.is_some_and(|wanted| {
-                marks::annotation(&attempt.live, ADOPTION) != Some(wanted.as_str())
-            })
+            || !returns
+                && adoption.is_some_and(|wanted| {
+                    marks::annotation(&attempt.live, ADOPTION) != Some(wanted.as_str())
+                })
         {
             self.reassign(
                 self.adopted_fields(&attempt.live, !is_adopted),
@@ -244,6 +259,12 @@ impl<'a> Update<'a> {
     }
 
     pub(super) fn desired(&self, live: &Value) -> Value {
+        // Such a member gets an update only when it returns from a release, and keeps its values then.
+        if self.declared.on_existing == OnExisting::CreateOnly {
+            let mut owned = managed_fields::owned_by(&self.manager, live);
+            released::remove(&mut owned);
+            return owned;
+        }
         desired_object(self.declared, Some(self.member.1), live)
     }
 

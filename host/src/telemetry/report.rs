@@ -153,6 +153,9 @@ pub struct WorkerReport {
     /// The reason and the message, while a call runs long or objects wait beside one.
     #[doc(hidden)]
     pub long_calls: Option<(&'static str, String)>,
+    /// The warning about a read whose change starts no run.
+    #[doc(hidden)]
+    pub unfollowed: Option<String>,
     /// The sinks whose server is unavailable to runs, each with the reason.
     pub parked: BTreeMap<SinkName, String>,
     /// The reason why the worker currently cannot watch objects.

@@ -433,7 +433,7 @@ impl WebhookHandlers {
                 }
                 let log = call_report::log_sink(
                     &configurator,
-                    &input.context,
+                    &input,
                     redactor.clone(),
                     tracing::Span::none(),
                 );

@@ -143,6 +143,7 @@ impl Worker {
                 .and_then(|key| self.parts.context.writes.loops.describe(key)),
             looping,
             long_calls: self.long_calls.trouble.clone(),
+            unfollowed: self.parts.context.unfollowed.get().cloned(),
             parked: self.parked(),
             has_cache: self.parts.configurator.cache.is_enabled(),
             uncached: self.parts.context.cache.fallback(),

@@ -18,6 +18,7 @@ mod public_charts;
 mod python_source;
 mod scenarios;
 mod secure_random;
+mod short_form;
 mod templates;
 mod transcript;
 mod tutorials;

@@ -7,11 +7,7 @@ spec:
   # The host keeps the conditions Ready, Reconciling and Stalled on each object.
   statusConditions: true
   chain: {phases: [{name: root}]}
-  sets: {}
-  # Watches answer the reads, and an object runs again when something changes that it read.
-  cache: {reads: true, dependencies: true}
-  capabilities:
-    # Each kind in the set needs these four verbs.
-    kubernetes:
-      - {apiGroups: [""], resources: [services], namespaces: ["*"], verbs: [apply, get, delete, watch]}
-      - {apiGroups: [apps], resources: [deployments], namespaces: ["*"], verbs: [apply, get, delete, watch]}
+  # The kinds in the desired set, in the namespace of each object.
+  manages:
+    - {apiVersion: v1, kind: Service}
+    - {apiVersion: apps/v1, kind: Deployment}

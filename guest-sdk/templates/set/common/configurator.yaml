@@ -4,15 +4,9 @@ metadata: {name: my-module}
 spec:
   watch: {apiVersion: v1, kind: Namespace}
   module: {file: my_module.wasm}
-  # The handler to call.
-  chain: {phases: [{name: reconcile}]}
-  # The handler returns a desired set. Deleting this Configurator deletes the members.
-  sets: {}
-  deletion: {sets: Delete}
-  # The handler runs again when an object that it read changes.
-  cache: {reads: true, dependencies: true}
-  capabilities:
-    # A read needs `get`, and each kind in the set needs these four verbs.
-    kubernetes:
-      - {apiGroups: [""], resources: [configmaps], namespaces: ["*"], names: [team], verbs: [get]}
-      - {apiGroups: [""], resources: [configmaps], namespaces: ["*"], names: [hello], verbs: [apply, get, delete, watch]}
+  # What the handler `reconcile` may read in the watched Namespace. It runs again when that changes.
+  reads:
+    - {apiVersion: v1, kind: ConfigMap, names: [team]}
+  # What its desired set may contain.
+  manages:
+    - {apiVersion: v1, kind: ConfigMap, names: [hello]}

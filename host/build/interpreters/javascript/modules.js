@@ -8,7 +8,7 @@ import { walk } from './walk.js';
 /** @import { Edits } from './edits.js' */
 /** @typedef {Record<string, object>} Modules The entry points of the SDK, by the name under which code imports them. */
 
-const USE_BUILD = 'source can import only configurator-sdk and its subpaths; use `configurator build` for other packages and files';
+const USE_BUILD = 'source can import only yaml, configurator-sdk and its subpaths; use `configurator build` for other packages and files';
 
 /**
  * Removes the syntax that only a module may have. Returns the declarations of the imports, and the variable with the default export.

@@ -101,10 +101,10 @@ connect(${LOG});
 __handler = component(handlers, ${PLACE_OF});`;
 }
 
-/** Returns code that starts the interpreter with every entry point of the SDK. */
+/** Returns code that starts the interpreter with every entry point of the SDK, and with the package `yaml`. */
 async function interpreterEntry() {
   const { exports } = JSON.parse(await readFile(path.join(folder, 'sdk/package.json'), 'utf8'));
-  const names = Object.keys(exports).map((subpath) => JSON.stringify(path.posix.join(SDK, subpath)));
+  const names = [...Object.keys(exports).map((subpath) => path.posix.join(SDK, subpath)), 'yaml'].map((name) => JSON.stringify(name));
   return `${names.map((name, index) => `import * as sdk${index} from ${name};`).join('')}
 import interpreter from ${JSON.stringify(main)};
 const modules = { ${names.map((name, index) => `${name}: sdk${index}`)} };
@@ -272,7 +272,7 @@ function locate(text, { files, table }) {
 async function linked() {
   const links = path.join(work, 'linked');
   await rm(links, { recursive: true, force: true });
-  const { dependencies = {} } = JSON.parse(await readFile(path.join(folder, 'package.json'), 'utf8'));
+  const { dependencies = {} } = JSON.parse(new TextDecoder().decode(await readFile(path.join(folder, 'package.json'))));
   for (const [name, where] of Object.entries(dependencies)) {
     if (where.startsWith('file:')) {
       const link = path.join(links, name);

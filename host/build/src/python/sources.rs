@@ -65,6 +65,13 @@ fn collect(
     if seen.contains("zoneinfo") && !is_installed("tzdata", installed) {
         return Err(NeedsBuild::NotInstalled("tzdata"));
     }
+    // The interpreter's copy would stand in for a package that the project lacks, or hide the project's own.
+    if let Some(package) = ["jinja2", "markupsafe", "yaml"]
+        .into_iter()
+        .find(|name| seen.contains(*name))
+    {
+        return Err(NeedsBuild::NotInstalled(package));
+    }
     let first = files
         .remove(entry)
         .ok_or_else(|| NeedsBuild::Import(entry.to_owned()))?;

@@ -26,7 +26,7 @@ impl DeclarationFiles {
     pub(super) fn read(&self) -> anyhow::Result<Declaration> {
         let mut declaration = Declaration(manifests::read(std::slice::from_ref(&self.file))?);
         let is_editable = |module: &Value| {
-            module.get("file").or(module.get("source")).is_some() && module.get("digest").is_none()
+            (module.get("file").is_some() || is_source(module)) && module.get("digest").is_none()
         };
         anyhow::ensure!(
             declaration.modules().next().is_none() || declaration.modules().any(is_editable),
@@ -49,7 +49,7 @@ impl DeclarationFiles {
 impl Declaration {
     /// Returns whether a module is given as text.
     pub(super) fn has_source(&self) -> bool {
-        self.modules().any(|module| module.get("source").is_some())
+        self.modules().any(is_source)
     }
 
     /// Returns whether a module is a chart in this folder.
@@ -87,6 +87,12 @@ format!("the {} {} is no longer in {}, but keeps running, because `dev` deletes 
             named.chain(object.pointer("/spec/module"))
         })
     }
+}
+
+fn is_source(module: &Value) -> bool {
+    ["source", "python", "javascript"]
+        .iter()
+        .any(|field| module.get(field).is_some())
 }
 
 /// Returns the arguments by which kubectl finds an object.

@@ -34,6 +34,8 @@ pub(super) struct Verdict {
     /// What a passing scenario should still show: new errors and refusals, exceptions of webhooks, and rejected members.
     pub(super) warnings: Vec<String>,
     pub(super) missing: MissingRules,
+    /// What a real server can judge too.
+    pub(super) sent: super::dry_run::Sent,
     /// True if the golden file was written.
     pub(super) is_changed: bool,
     /// True if nothing but the golden file fails the scenario.
@@ -68,6 +70,16 @@ impl Verdict {
             mode.unmet(&rejections.warnings)
                 .map(|text| format!("warning: {text}")),
         );
+        if let Ok(outcome) = outcome {
+            let warnings = outcome.warnings.iter();
+            verdict
+                .warnings
+                .extend(warnings.map(|text| format!("warning: {text}")));
+            verdict.sent = super::dry_run::Sent {
+                objects: outcome.sent.clone(),
+                accounts: outcome.accounts.clone(),
+            };
+        }
         if let Ok(outcome) = outcome
             && unmet.is_empty()
             && golden.exists()
@@ -113,7 +125,7 @@ impl Verdict {
         {
             verdict.is_changed = outcome.accept(scenario)?;
             if unmet.is_empty() {
-                verdict.warnings = causes;
+                verdict.warnings.extend(causes);
                 return Ok(verdict);
             }
         }

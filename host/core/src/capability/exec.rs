@@ -48,7 +48,7 @@ impl Capabilities {
             let combinations = rule.lists().map(Vec::len).into_iter().fold(1, usize::saturating_mul);
             match combinations {
                 0 => None,
-                1..=MAX_COMBINATIONS => rule.namespaces.iter().find_map(|namespace| {
+                1..=MAX_COMBINATIONS => super::scope::reach(&rule.namespaces).find_map(|namespace| {
                     rule.pods.iter().find_map(|pod| {
                         rule.containers.iter().find_map(|container| {
                             rule.programs.iter().find_map(|program| self.missing_target([namespace, pod, container, program]))

@@ -48,7 +48,7 @@ impl Capabilities {
             for group in &rule.api_groups {
                 for resource in &rule.resources {
                     for subresource in &subresources {
-                        for namespace in &rule.namespaces {
+                        for namespace in super::scope::reach(&rule.namespaces) {
                             for name in &rule.names {
                                 let pattern = ResourcePattern {
                                     group,

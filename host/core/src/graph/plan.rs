@@ -167,15 +167,26 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
     let known = members.of_entries();
     for (index, (entry, known)) in graph.entries().iter().zip(known).enumerate() {
         let (member, observation) = (known.member.as_ref(), &known.observation);
-        update_inventory(graph, (index, entry), member, observation, &mut actions);
-        let failure = (members.standing(&entry.key)).and_then(|standing| standing.failure.as_ref());
+        let standing = members.standing(&entry.key);
+        let on_existing = match standing {
+            Some(standing) if standing.is_released => OnExisting::Adopt,
+            _ => entry.on_existing,
+        };
+        update_inventory(
+            graph,
+            (index, entry, on_existing),
+            member,
+            observation,
+            &mut actions,
+        );
+        let failure = standing.and_then(|standing| standing.failure.as_ref());
         steps.push(match &observation.found {
             Presence::Absent if failure.is_some() && !observation.is_busy => {
                 Step::Failed(failure.cloned().unwrap_or_default())
             }
             Presence::Absent if known.is_done => Step::Ready,
             Presence::Present(present) if known.is_done && present.is_terminating => Step::Ready,
-            _ => step(entry, member, observation, input, &mut wake),
+            _ => step((entry, on_existing), member, observation, input, &mut wake),
         });
     }
     let deadlocked = if graph.has_orders() {
@@ -432,7 +443,7 @@ fn ownership(entry: &Entry, member: Option<&Member>, present: &PresentMember) ->
 /// Adds the actions that update the inventory to match an entry and its observation.
 fn update_inventory(
     graph: &Graph,
-    (index, entry): (usize, &Entry),
+    (index, entry, on_existing): (usize, &Entry, OnExisting),
     member: Option<&Member>,
     observation: &Observation,
     actions: &mut Vec<Action>,
@@ -445,7 +456,7 @@ fn update_inventory(
         let should_record = match &observation.found {
             Presence::Absent => true,
             Presence::Present(present) => {
-                entry.on_existing == OnExisting::Adopt
+                on_existing == OnExisting::Adopt
                     && !present.is_terminating
                     && matches!(ownership(entry, None, present), Ownership::Unowned)
             }
@@ -468,7 +479,7 @@ fn update_inventory(
 }
 
 fn step(
-    entry: &Entry,
+    (entry, on_existing): (&Entry, OnExisting),
     member: Option<&Member>,
     observation: &Observation,
     input: &PlanInput<'_>,
@@ -507,7 +518,7 @@ fn step(
     let is_labeled = match ownership(entry, member, present) {
         Ownership::Foreign(reason) => return Step::Failed(reason),
         Ownership::Ours { is_labeled } => is_labeled,
-        Ownership::Unowned => match (entry.on_existing, member) {
+        Ownership::Unowned => match (on_existing, member) {
             (OnExisting::CreateOnly, _) => return health(entry, present, input.now, wake),
             (OnExisting::Refuse, _) => {
                 return Step::Failed(format!(
@@ -520,7 +531,7 @@ fn step(
         },
     };
     let is_current = is_labeled && !present.differs && !present.is_marked_for_pruning;
-    if is_current || entry.on_existing == OnExisting::CreateOnly {
+    if is_current || on_existing == OnExisting::CreateOnly {
         return health(entry, present, input.now, wake);
     }
     step_after_rejection(entry, observation, is_labeled, input, wake).unwrap_or_else(|| {

@@ -16,6 +16,8 @@ pub struct Standing {
     pub needs_repair: bool,
     /// True if a mark on the member itself retains it.
     pub is_kept: bool,
+    /// True if the set has [released](crate::desired::released) the member under an earlier Configurator with the same name.
+    pub is_released: bool,
 }
 
 /// An incomplete rollout. The old Pods may need members that have lost their entries, so the set prunes nothing.

@@ -7,6 +7,7 @@ use crate::authorization::{
     AuthorizationError, AuthorizedOperation, Caller, authorize, authorize_field_transfer,
     check_all_rules, with_reach,
 };
+use crate::capability::Capabilities;
 use crate::fault::Fault;
 use crate::handler::Wake;
 use crate::plan::{
@@ -15,11 +16,17 @@ use crate::plan::{
 use crate::request::{KubernetesRequest, KubernetesVerb, ObjectKey, Operation, Request, Requests};
 
 impl Run {
+    fn capabilities(&self) -> &Capabilities {
+        self.scoped
+            .as_deref()
+            .unwrap_or(&self.configurator.capabilities)
+    }
+
     pub(super) fn plan_rules(&self) -> PlanRules<'_> {
         let first = self.members.first();
         PlanRules {
             configurator: &self.configurator.key,
-            capabilities: &self.configurator.capabilities,
+            capabilities: self.capabilities(),
             ceiling: &self.ceiling,
             namespace: first.map_or("", |member| &member.key.namespace),
             entry: self.entry_id(),
@@ -86,7 +93,7 @@ impl Run {
         field_manager: &str,
     ) -> Result<AuthorizedOperation, AuthorizationError> {
         let caller = self.caller_of_members(field_manager);
-        let capabilities = &self.configurator.capabilities;
+        let capabilities = self.capabilities();
         authorize(operation, caller, capabilities, &self.ceiling)
     }
 
@@ -101,7 +108,7 @@ impl Run {
         field_manager: &str,
     ) -> Result<AuthorizedOperation, AuthorizationError> {
         let caller = self.caller_of_members(field_manager);
-        let capabilities = &self.configurator.capabilities;
+        let capabilities = self.capabilities();
         authorize_field_transfer(target, managed_fields, caller, capabilities, &self.ceiling)
     }
 
@@ -121,7 +128,7 @@ impl Run {
     /// # Errors
     /// Fails like [`check_watch`](Self::check_watch).
     pub fn check_member(&self, key: &ObjectKey, verb: KubernetesVerb) -> Result<(), Fault> {
-        check_all_rules(&self.configurator.capabilities, &self.ceiling, |rules| {
+        check_all_rules(self.capabilities(), &self.ceiling, |rules| {
             rules.check_object(key, verb)
         })
         .map_err(|fault| {
@@ -139,7 +146,7 @@ impl Run {
     /// Fails with [`ResourcePermission`](crate::fault::FaultKind::ResourcePermission). The message names the rule set that is missing the
     /// permission.
     pub fn check_watch(&self, key: &ObjectKey) -> Result<(), Fault> {
-        check_all_rules(&self.configurator.capabilities, &self.ceiling, |rules| {
+        check_all_rules(self.capabilities(), &self.ceiling, |rules| {
             rules.check_wait(key)
         })
         .map_err(|fault| {

@@ -9,6 +9,7 @@ use crate::command::Command;
 use crate::flow::{ClusterFlow, Flow};
 use crate::object_set::ObjectSet;
 use crate::policy::ConfiguratorPolicy;
+use crate::short_form::{KindSpec, LANGUAGES};
 use crate::{ClusterConfigurator, Configurator};
 
 #[test]
@@ -28,8 +29,42 @@ fn the_embedded_definitions_match_the_types() {
         let schema = &mut definitions[index]["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
         schema["properties"]["status"]["default"] =
             json!({"observedGeneration": configurator_core::unreported::GENERATION});
+        add_short_form(&mut schema["properties"]["spec"]["properties"]);
     }
     expect_file!["generated.json"].assert_eq(&format!("{definitions:#}\n"));
+}
+
+/// Adds the fields that [`crate::short_form`] removes before the types see them.
+fn add_short_form(fields: &mut Value) {
+    let generator = schemars::generate::SchemaSettings::openapi3().into_generator();
+    let mut kind = json!(generator.into_root_schema_for::<KindSpec>());
+    kind.as_object_mut()
+        .unwrap()
+        .retain(|name, _| !matches!(&**name, "$schema" | "title"));
+    let list = |description: &str| json!({"description": description, "type": "array", "maxItems": 256, "items": kind});
+    fields["manages"] = list(
+        "The kinds of the objects that the handler returns. This field or `reads` selects the short form: the host calls `reconcile`, keeps \
+         its set, follows its reads, prefers finalizers, and leaves the members when you delete the Configurator. An explicit field wins.",
+    );
+    fields["reads"] = list("The kinds that the handler reads. See `manages`.");
+    for pointer in ["/module", "/modules/additionalProperties"] {
+        for language in LANGUAGES {
+            let description =
+                format!("Source code. Short for `source: {{language: {language}, inline: …}}`.");
+            fields.pointer_mut(pointer).unwrap()["properties"][language] = json!({"description": description, "type": "string", "minLength": 1, "maxLength": 1_048_576});
+        }
+    }
+    // A default that the server stores would count as an explicit field.
+    for pointer in [
+        "/cache/properties/dependencies",
+        "/cache/properties/reads",
+        "/deletion",
+        "/deletion/properties/by",
+        "/deletion/properties/sets",
+    ] {
+        let field = fields.pointer_mut(pointer).unwrap();
+        field.as_object_mut().unwrap().remove("default").unwrap();
+    }
 }
 
 /// Returns the definition of the cluster-scoped kind `C`, with the printer columns of the namespaced kind `N`.

@@ -14,6 +14,8 @@ mod convert;
 mod defaults;
 mod definition_rules;
 mod definition_schema;
+mod field_rules;
+mod field_tables;
 pub(crate) mod kinds;
 mod lists;
 mod pod_defaults;

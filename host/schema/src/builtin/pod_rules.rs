@@ -76,6 +76,7 @@ pub(super) fn spec(report: &mut Report, spec: &Value, path: &str) {
             &["NoSchedule", "PreferNoSchedule", "NoExecute"],
         );
     }
+    report.table(super::field_tables::POD, spec, path);
 }
 
 /// Validates the rules that apply to Pods but not to templates, in which admission may still replace an image.

@@ -4,7 +4,7 @@
 
 use serde_json::Value;
 
-use super::{builtin, pod_rules};
+use super::{builtin, field_tables, pod_rules};
 use crate::{
     FieldError, Reason, metadata,
     quantity::Quantity,
@@ -115,6 +115,13 @@ pub fn builtin_validate(
             super::definition_rules::validate(&mut report, object, old)
         }
         _ => {}
+    }
+    // An object that the server has stored before a rule existed must still lose its finalizers.
+    if old_spec != Some(spec) {
+        report.table(field_tables::of_kind(group, kind), object, "");
+    }
+    if old.is_none() {
+        report.table(field_tables::of_creation(group, kind), object, "");
     }
     report.errors
 }
@@ -435,6 +442,9 @@ impl Report {
             self.invalid("spec.clusterIPs[0]", &reported, "may not change once set");
         }
         self.selector_labels(spec.get("selector"), "spec.selector");
+        if kind == "ClusterIP" && old.is_none_or(|old| text(old, "type") == kind && old != spec) {
+            self.table(field_tables::INTERNAL_SERVICE, spec, "spec");
+        }
     }
 
     pub(super) fn selector_labels(&mut self, labels: Option<&Value>, path: &str) {
@@ -465,6 +475,9 @@ impl Report {
         }
         if spec.pointer("/resources/requests/storage").is_none() {
             self.required(format!("{path}.resources[storage]"), "");
+        }
+        if old != Some(spec) {
+            self.table(field_tables::CLAIM, spec, path);
         }
         if let Some(old) = old {
             let immutable_part = |s: &Value| {

@@ -156,10 +156,11 @@ impl Report {
         );
     }
 
-    fn selector(&mut self, selector: &Value, path: &str) {
+    pub(super) fn selector(&mut self, selector: &Value, path: &str) {
         self.selector_labels(selector.get("matchLabels"), &format!("{path}.matchLabels"));
         for (index, rule) in list(selector, "matchExpressions").iter().enumerate() {
             let path = format!("{path}.matchExpressions[{index}]");
+            self.table(super::field_tables::EXPRESSION, rule, &path);
             let values = list(rule, "values").len();
             match text(rule, "operator") {
                 "In" | "NotIn" if values == 0 => {
@@ -188,6 +189,7 @@ impl Report {
             &format!("{path}.metadata.labels"),
             &mut self.errors,
         );
+        self.table(super::field_tables::TEMPLATE, template, path);
         let spec = template.get("spec").unwrap_or(&Value::Null);
         let path = format!("{path}.spec");
         pod_rules::spec(self, spec, &path);

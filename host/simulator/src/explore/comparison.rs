@@ -7,11 +7,62 @@ use serde_json::Value;
 use crate::faults::TOUCHED_ANNOTATION;
 use crate::outcome::Outcome;
 
-/// Returns the final state, without the annotation that a simulated concurrent writer leaves.
+/// Removes the values that the server allocates, because they depend on the requests that came before.
+fn remove_allocated(object: &mut Value) {
+    let places: &[&str] = match configurator_host::objects::text(object, "/kind") {
+        "Service" => &[
+            "/spec/clusterIP",
+            "/spec/clusterIPs",
+            "/spec/healthCheckNodePort",
+            "/spec/ports/*/nodePort",
+            "/status/loadBalancer",
+        ],
+        "Job" => &[
+            "/metadata/labels/controller-uid",
+            "/metadata/labels/batch.kubernetes.io~1controller-uid",
+            "/spec/selector/matchLabels/batch.kubernetes.io~1controller-uid",
+            "/spec/template/metadata/labels/controller-uid",
+            "/spec/template/metadata/labels/batch.kubernetes.io~1controller-uid",
+        ],
+        "PersistentVolumeClaim" => &["/spec/volumeName"],
+        "Pod" => &[
+            "/spec/nodeName",
+            "/status/hostIP",
+            "/status/hostIPs",
+            "/status/podIP",
+            "/status/podIPs",
+        ],
+        _ => &[],
+    };
+    for place in places {
+        remove(object, place.trim_start_matches('/'));
+    }
+}
+
+/// Removes the field at a path in which `*` stands for all items. Keeps `None`, by which an author asks for no address.
+fn remove(value: &mut Value, path: &str) {
+    match (value, path.split_once('/')) {
+        (Value::Array(items), Some(("*", rest))) => {
+            items.iter_mut().for_each(|item| remove(item, rest))
+        }
+        (Value::Object(fields), Some((name, rest))) => fields
+            .get_mut(name)
+            .into_iter()
+            .for_each(|inner| remove(inner, rest)),
+        (Value::Object(fields), None) => {
+            let field = path.replace("~1", "/");
+            fields.retain(|name, value| *name != field || value == "None");
+        }
+        _ => {}
+    }
+}
+
+/// Returns the final state, without allocated values, and without the annotation that a simulated concurrent writer leaves.
 pub(super) fn state(outcome: &Outcome) -> Value {
     let mut objects = serde_json::Map::new();
     for object in &outcome.objects {
         let mut object = object.clone();
+        remove_allocated(&mut object);
         if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut)
             && let Some(annotations) = metadata
                 .get_mut("annotations")

@@ -11,6 +11,7 @@ use configurator_host::resource;
 use configurator_host::resource::object_set::{MemberSpec, ObjectSet, StoreSpec};
 use configurator_host::sinks::configstore::{ConfigStore as _, is_host_key};
 use configurator_host::sinks::secretstore::is_host_secret;
+use k8s_openapi::api::core::v1::ServiceAccount;
 use k8s_openapi::api::events::v1::Event;
 use kube::api::{Api, ApiResource, ListParams};
 use serde_json::Value;
@@ -86,7 +87,7 @@ impl World<'_> {
             // This Event comes with a status write, which a scenario does not wait for.
             .filter(|event| event.reason.as_deref() != Some("WebhookFailing"))
             .filter(|event| {
-                self.scenario.recovery
+                self.recovers()
                     || !DIAGNOSTIC_REASONS.contains(&event.reason.as_deref().unwrap_or_default())
             })
             .map(|event| {
@@ -101,7 +102,23 @@ impl World<'_> {
         events.dedup();
         let failures = self.failures().await?;
         let effects = self.recorder.effects.lock().to_value();
+        let (ignored, mut warnings): (_, Vec<_>) = self
+            .ignored()
+            .await?
+            .into_iter()
+            .partition(|_| self.is_short);
+        warnings.extend(self.recorder.unfollowed.lock().iter().cloned());
+        let accounts: Api<ServiceAccount> = Api::all(self.client.clone());
+        let accounts = accounts.list(&ListParams::default()).await?;
+        let sent = [self.definitions.lock().clone(), self.faults.members.all()].concat();
         Ok(Outcome {
+            ignored,
+            warnings,
+            sent,
+            accounts: accounts
+                .iter()
+                .map(|one| resource::key_of(one).to_string())
+                .collect(),
             refusals: self.refusals(&seen.notices),
             unanswered: self.cluster.unanswered(),
             run_starts: seen.runs.iter().map(|run| run.start).collect(),

@@ -156,6 +156,9 @@ impl World<'_> {
         {
             self.pasted.paste(&configurator.key(), &mut object);
         }
+        if text(&object, "/kind") == "CustomResourceDefinition" {
+            self.definitions.lock().push(object.clone());
+        }
         let description = format!(
             "{} {:?}",
             text(&object, "/kind"),
@@ -187,8 +190,34 @@ impl World<'_> {
         let name = ObjectName::of(object);
         let api = self.api(&name).await?;
         let patch = Patch::Merge(json!({"status": object.get("status")}));
-        let params = PatchParams::default();
-        let changed = api.patch_status(&name.name, &params, &patch).await;
+        let step = format!("the step `status` of {} {:?}", name.kind, name.name);
+        let fields = object
+            .as_object()
+            .into_iter()
+            .flat_map(|fields| fields.keys());
+        let mut ignored = Vec::from_iter(
+            fields
+                .filter(|field| {
+                    !matches!(
+                        field.as_str(),
+                        "apiVersion" | "kind" | "metadata" | "status"
+                    )
+                })
+                .map(|field| format!("{step} does not write `{field}`; use `apply`")),
+        );
+        if object.get("status").is_none() {
+            ignored.push(format!("{step} has no `status`"));
+        }
+        let strict = PatchParams::default().validation_strict();
+        let mut changed = api.patch_status(&name.name, &strict, &patch).await;
+        if let Err(kube::Error::Api(refusal)) = &changed {
+            let message = format!("{step} has a field that the API drops: {}", refusal.message);
+            changed = api
+                .patch_status(&name.name, &PatchParams::default(), &patch)
+                .await;
+            ignored.extend(changed.is_ok().then_some(message));
+        }
+        self.ignored.lock().steps.extend(ignored);
         self.written("change the status of", &name, changed.map(drop))
     }
 

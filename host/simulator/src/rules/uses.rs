@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use configurator_core::authorization::{Caller, authorize};
+use configurator_core::capability::scope::{SAME_AS_OBJECT, is_scoped};
 use configurator_core::capability::{Capabilities, host_of};
 use configurator_core::ceiling::Ceiling;
 use configurator_core::configurator::Configurator;
@@ -129,10 +130,18 @@ impl Uses {
                     Some(kind) => kinds.complete(rule, kind).await,
                     None => Some(rule),
                 };
-                let Some(rule) = rule.and_then(|rule| rule.missing_in(&configurator.capabilities))
-                else {
+                let scoped = configurator.capabilities_of(&objects);
+                let granted = scoped.as_ref().unwrap_or(&configurator.capabilities);
+                let Some(mut rule) = rule.and_then(|rule| rule.missing_in(granted)) else {
                     continue;
                 };
+                // An author who uses the scope wants it for a new rule too.
+                if let (Some(_), [object]) = (&scoped, &*objects)
+                    && matches!(&*rule.sink, KUBERNETES | "exec")
+                    && rule.list(NAMESPACES).eq([configurator.scope_of(object)])
+                {
+                    rule = rule.with(NAMESPACES, [SAME_AS_OBJECT]);
+                }
                 let given = scenario
                     .objects
                     .iter()
@@ -397,6 +406,14 @@ pub(crate) async fn gaps_at_start(
     );
     if namespaces.is_empty() {
         namespaces.push("*");
+    }
+    for rule in granted
+        .kubernetes
+        .iter_mut()
+        .filter(|rule| is_scoped(&rule.namespaces))
+    {
+        rule.namespaces
+            .extend(namespaces.iter().map(ToString::to_string));
     }
     let related = items(&spec, "/watch/related")
         .iter()

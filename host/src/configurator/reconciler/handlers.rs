@@ -73,7 +73,9 @@ fn check_capabilities(
     if !namespace.is_empty() {
         // For a namespaced Configurator, "all namespaces" means its own namespace.
         for rule in &mut requested.kubernetes {
-            if rule.namespaces == ["*"] {
+            if rule.namespaces == ["*"]
+                || configurator_core::capability::scope::is_scoped(&rule.namespaces)
+            {
                 rule.namespaces = vec![namespace.clone()];
             }
         }

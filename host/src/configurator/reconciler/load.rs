@@ -318,6 +318,16 @@ pub(super) fn check_watch(
         );
         return Err(Refusal::new("WatchNotAllowed", message));
     }
+    if !watched.is_namespaced
+        && (&*watch.group, &*watch.kind) != ("", "Namespace")
+        && configurator.capabilities.has_scope()
+    {
+        let message = format!(
+            "spec.watch: objects of the kind {} have no namespace, so no rule can hold in theirs; list `namespaces` in each rule",
+            watch.kind
+        );
+        return Err(Refusal::new("Invalid", message));
+    }
     let mut endpoints = configurator.capabilities.endpoints.iter();
     if !watched.is_namespaced
         && let Some(index) = endpoints.position(|endpoint| endpoint.has_object_secrets())

@@ -164,6 +164,7 @@ impl Reconciler {
         let rolled_back = self.observed.rolled_back.as_ref();
         let rolled_back = rolled_back.map(|rolled_back| rolled_back.digest.clone());
         let context = Arc::new(RunContext {
+            unfollowed: std::sync::OnceLock::new(),
             machine: store.map(|store| Arc::new(MachineContext::new(store, pinned_modules))),
             guest: host.handlers.guest.clone(),
             call_mode: host.handlers.call_mode.clone(),

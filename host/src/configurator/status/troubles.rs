@@ -16,11 +16,12 @@ const CONVERSION_GUARDED: &str = "ConversionGuarded";
 const STATE_KEY_INTACT: &str = "StateKeyIntact";
 const REVISION_STORED: &str = "RevisionStored";
 const CALLS_TIMELY: &str = "CallsTimely";
+const READS_FOLLOWED: &str = "ReadsFollowed";
 const EFFECTIVE: &str = "Effective";
 const OBJECTS_HEALTHY: &str = "ObjectsHealthy";
 const HOSTS_HEALTHY: &str = "HostsHealthy";
 
-pub(super) const ALL: [&str; 12] = [
+pub(super) const ALL: [&str; 13] = [
     WATCHING,
     STORES_AVAILABLE,
     SERVERS_AVAILABLE,
@@ -30,6 +31,7 @@ pub(super) const ALL: [&str; 12] = [
     STATE_KEY_INTACT,
     REVISION_STORED,
     CALLS_TIMELY,
+    READS_FOLLOWED,
     EFFECTIVE,
     OBJECTS_HEALTHY,
     HOSTS_HEALTHY,
@@ -104,6 +106,10 @@ pub(super) fn of_host(state: &ObservedState) -> Vec<HostCondition> {
         (SOURCE_AVAILABLE, source),
         (REVISION_STORED, state.unstored.clone()),
         (CALLS_TIMELY, report.long_calls.clone()),
+        (
+            READS_FOLLOWED,
+            (report.unfollowed.clone()).map(|message| ("ReadNotFollowed", message)),
+        ),
         (EFFECTIVE, state.overridden.clone()),
     ];
     let lasting = [

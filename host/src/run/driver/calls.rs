@@ -51,7 +51,7 @@ impl Driver {
         let sink_of = |driver: &Self| {
             log_sink(
                 &driver.run.configurator().key,
-                &call.input.context,
+                &call.input,
                 driver.redactor.clone(),
                 span.clone(),
             )
@@ -160,6 +160,11 @@ impl Driver {
             result = Box::pin(self.redact_result(result)).await;
         }
         context.observer.after_call(&self.run, call, &result);
+        if let (None, Ok(output)) = (context.unfollowed.get(), &result)
+            && let Some(warning) = self.run.unfollowed_read(output)
+        {
+            context.unfollowed.get_or_init(|| warning);
+        }
         if let Ok(output) = &result
             && self.run.has_redacted_answer()
             && let Err(fault) = placeholder::check(output)

@@ -91,6 +91,8 @@ pub struct RunContext {
     pub metrics: Arc<Metrics>,
     /// The metrics of this Configurator.
     pub(crate) series: Series,
+    /// The warning about the first read that nothing follows.
+    pub(crate) unfollowed: std::sync::OnceLock<String>,
     /// The metrics that handlers report.
     pub(crate) handler_metrics: HandlerMetrics,
 }

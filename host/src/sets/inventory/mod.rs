@@ -98,6 +98,8 @@ pub(crate) struct StoredInventory {
     pub(crate) receipts: receipts::Receipts,
     /// The uid of the Configurator in the labels of the members.
     pub(crate) configurator: String,
+    /// The namespace and name of the Configurator.
+    pub(crate) configurator_name: ObjectRef,
     /// True if the owner was carried over from a backup.
     pub(crate) is_restored: bool,
     /// The pages. An inventory always has at least one page.
@@ -170,6 +172,10 @@ impl InventoryStore {
             completions: completions::Completions::default(),
             receipts: receipts::Receipts::default(),
             configurator: self.origins.of(&owner.uid).configurator,
+            configurator_name: ObjectRef {
+                namespace: self.configurator.namespace.clone(),
+                name: self.configurator.name.clone(),
+            },
             is_restored: self.origins.get(&owner.uid).is_some(),
             distribution: Pages::default(),
             status: None,

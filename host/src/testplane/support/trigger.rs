@@ -44,7 +44,9 @@ impl<R> Trigger<R> {
         fired
     }
 
-    pub(super) fn hits(&self) -> u32 {
+    /// Returns the number of requests that the trigger has affected.
+    #[doc(hidden)]
+    pub fn hits(&self) -> u32 {
         self.hits
     }
 }

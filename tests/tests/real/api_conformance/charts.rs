@@ -223,7 +223,7 @@ async fn install(servers: &Servers, definition: &Value) -> Result<()> {
 }
 
 /// Returns the path at which the real server creates an object, or `None` if it does not serve the kind.
-async fn collection(servers: &Servers, object: &Value) -> Option<String> {
+pub(super) async fn collection(servers: &Servers, object: &Value) -> Option<String> {
     let (prefix, resources) = match text(object, "/apiVersion") {
         "v1" => (
             "/api/v1".to_owned(),
@@ -252,7 +252,12 @@ async fn collection(servers: &Servers, object: &Value) -> Option<String> {
 }
 
 /// Returns the responses of the real server and of the embedded one.
-async fn send(servers: &Servers, verb: &'static str, path: &str, body: &Value) -> [RawResponse; 2] {
+pub(super) async fn send(
+    servers: &Servers,
+    verb: &'static str,
+    path: &str,
+    body: &Value,
+) -> [RawResponse; 2] {
     let media = if verb == "PATCH" {
         "application/apply-patch+yaml"
     } else {
@@ -273,14 +278,14 @@ async fn send(servers: &Servers, verb: &'static str, path: &str, body: &Value) -
     .into()
 }
 
-fn namespace(object: &Value) -> &str {
+pub(super) fn namespace(object: &Value) -> &str {
     match text(object, "/metadata/namespace") {
         "" => "default",
         name => name,
     }
 }
 
-fn text<'a>(object: &'a Value, pointer: &str) -> &'a str {
+pub(super) fn text<'a>(object: &'a Value, pointer: &str) -> &'a str {
     object
         .pointer(pointer)
         .and_then(Value::as_str)

@@ -3,6 +3,7 @@
 
 mod charts;
 mod mask;
+mod mistakes;
 mod page;
 mod play;
 mod server;

@@ -108,8 +108,8 @@ async fn an_operator_in_each_language_is_edited_live_and_rolled_back() -> Result
         until_prints(&cluster, greeting, "hello, default");
 
         cluster.kubectl("delete clusterconfigurator hello --timeout=60s", "");
-        let left = cluster.kubectl("get configmap greeting --ignore-not-found", "");
-        assert_eq!(left, "");
+        // The operator of the next language takes it back.
+        assert_eq!(cluster.kubectl(greeting, ""), "hello, default");
     }
     let mut denied = account.audited_requests(&cluster);
     denied.retain(|(code, _)| *code == 403);

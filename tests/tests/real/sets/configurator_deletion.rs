@@ -10,7 +10,7 @@ use crate::sets::machines::declare_creating_machine;
 use crate::sets::scene::{Scene, entry, entry_after, on_both};
 
 /// Changes `spec.deletion.sets` of the Configurator.
-async fn set_deletion_policy(scene: &Scene, policy: &str) -> Result<()> {
+pub async fn set_deletion_policy(scene: &Scene, policy: &str) -> Result<()> {
     let api: Api<ClusterConfigurator> = Api::all(scene.world.client.clone());
     let patch = json!({"spec": {"deletion": {"sets": policy}}});
     api.patch(&scene.name, &PatchParams::default(), &Patch::Merge(&patch))
@@ -18,13 +18,13 @@ async fn set_deletion_policy(scene: &Scene, policy: &str) -> Result<()> {
     Ok(())
 }
 
-async fn delete_configurator(scene: &Scene) -> Result<()> {
+pub async fn delete_configurator(scene: &Scene) -> Result<()> {
     let api: Api<ClusterConfigurator> = Api::all(scene.world.client.clone());
     api.delete(&scene.name, &DeleteParams::default()).await?;
     Ok(())
 }
 
-async fn until_configurator_is_gone(scene: &Scene) -> Result<()> {
+pub async fn until_configurator_is_gone(scene: &Scene) -> Result<()> {
     let api: Api<ClusterConfigurator> = Api::all(scene.world.client.clone());
     let gone = scene.world.until("the Configurator is gone", || async {
         Ok(api.get_opt(&scene.name).await?.is_none())

@@ -22,6 +22,7 @@ pub mod previewing;
 mod progress;
 mod prune;
 mod readiness;
+mod reinstalling;
 mod requests;
 pub mod scene;
 mod scopes;

@@ -47,7 +47,7 @@ impl Scene {
     }
 
     /// Waits until a key has this value.
-    async fn until_value(&self, name: &str, value: Option<&str>) -> Result<()> {
+    pub async fn until_value(&self, name: &str, value: Option<&str>) -> Result<()> {
         let description = format!("{name} is {value:?}");
         self.world
             .until(&description, || async {
@@ -63,7 +63,7 @@ impl Scene {
     }
 
     /// Returns the value of a secret, or `None` if it does not exist.
-    async fn secret(&self, name: &str) -> Result<Option<Value>> {
+    pub async fn secret(&self, name: &str) -> Result<Option<Value>> {
         let found = self
             .world
             .secrets

@@ -1,5 +1,4 @@
 description: An App gets its Service when its Deployment is ready
-recovery: true
 manifests: [../crd.yaml]
 objects:
   - {apiVersion: example.org/v1, kind: App, metadata: {namespace: default, name: web}, spec: {image: "nginx:1"}}

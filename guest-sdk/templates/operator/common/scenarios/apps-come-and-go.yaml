@@ -1,5 +1,4 @@
 description: One App becomes available, and another is cleaned up although it was deleted while no host ran
-recovery: true
 manifests: [../crds]
 objects:
   - {apiVersion: example.org/v1, kind: App, metadata: {namespace: default, name: web}, spec: {image: "nginx:1"}}

@@ -1,5 +1,4 @@
 description: A Namespace gets a greeting that follows its owner
-recovery: true
 manifests: [../sample.yaml]
 steps:
   - apply: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: shop, name: team}, data: {owner: bo}}

@@ -23,6 +23,7 @@ _PRELOADED = (
     "graphlib", "gzip", "heapq", "html", "http", "ipaddress", "logging", "pathlib", "pprint", "secrets", "shlex", "statistics", "string",
     "struct", "textwrap", "tomllib", "unicodedata", "urllib.parse", "uuid", "xml.etree.ElementTree",
 )  # fmt: skip
+_PACKAGES = ("jinja2", "jinja2.ext", "jinja2.sandbox", "yaml")
 
 
 class Program:
@@ -50,7 +51,7 @@ def _prepare() -> None:
     randomness.install()
     _configurator_stdlib.add_pbkdf2()
     sdk = [f"configurator_sdk.{module.name}" for module in pkgutil.iter_modules(configurator_sdk.__path__) if module.name[0] != "_"]
-    for name in (*_PRELOADED, *sdk):
+    for name in (*_PRELOADED, *_PACKAGES, *sdk):
         importlib.import_module(name)
     _configurator_stdlib.preload()
     if not zoneinfo.available_timezones():

@@ -4,7 +4,7 @@ import sys
 import traceback
 from collections.abc import Sequence
 
-BUILD_ADVICE = "source can import only the SDK and most of the standard library: for other packages, use `configurator build`"
+BUILD_ADVICE = "source can import only the SDK, yaml, jinja2 and most of the standard library: for other packages, use `configurator build`"
 
 
 class SourceError(Exception):

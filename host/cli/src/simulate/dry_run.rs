@@ -1,0 +1,216 @@
+//! Lets a real API server judge the members and the CustomResourceDefinitions of a scenario. Every write is a dry run.
+
+use std::collections::BTreeSet;
+
+use anyhow::{Context as _, Result};
+use configurator_host::objects::{self, text};
+use k8s_openapi::api::authorization::v1::{
+    ResourceAttributes, SelfSubjectAccessReview, SelfSubjectAccessReviewSpec,
+};
+use kube::Client;
+use kube::api::{Api, ApiResource, DynamicObject, PostParams};
+use kube::discovery::Scope;
+use serde_json::{Value, json};
+use tokio::runtime::Runtime;
+
+use crate::connection::{ConnectionArgs, NamespaceArgs};
+
+/// What a scenario has written.
+#[derive(Default)]
+pub(super) struct Sent {
+    pub(super) objects: Vec<Value>,
+    /// The scenario's ServiceAccounts, as `namespace/name`. The cluster need not have them.
+    pub(super) accounts: BTreeSet<String>,
+}
+
+/// The verdicts of the server about one scenario.
+#[derive(Default)]
+pub(super) struct Findings {
+    pub(super) refused: BTreeSet<String>,
+    /// The number of accepted objects, and what the server could not check.
+    pub(super) notes: Vec<String>,
+}
+
+/// A cluster that the user has named.
+pub(super) struct Judge {
+    runtime: Runtime,
+    client: Client,
+}
+
+enum Verdict {
+    Accepted,
+    Refused(String),
+    /// The cluster lacks the object's namespace.
+    NoNamespace,
+    Unchecked(String),
+}
+
+impl Judge {
+    pub(super) fn connect(cluster: ConnectionArgs) -> Result<Self> {
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()?;
+        let client = runtime.block_on(NamespaceArgs::from(cluster).client())?;
+        runtime
+            .block_on(client.apiserver_version())
+            .context("cannot reach the cluster for the dry runs")?;
+        Ok(Self { runtime, client })
+    }
+
+    /// # Errors
+    /// Fails if the server does not answer.
+    pub(super) fn check(&self, sent: &Sent) -> Result<Findings> {
+        let (mut refused, mut gaps, mut accepted) = (BTreeSet::new(), BTreeSet::new(), 0);
+        for member in &sent.objects {
+            let key = [
+                text(member, "/metadata/namespace"),
+                text(member, "/metadata/name"),
+            ]
+            .join("/");
+            let name = format!("{} {}", text(member, "/kind"), key.trim_start_matches('/'));
+            let pod =
+                pod_of(member, &sent.accounts).map(|pod| (format!("the Pods of {name}"), pod));
+            for (name, object) in std::iter::once((name, member.clone())).chain(pod) {
+                let (own, other) = (
+                    text(&object, "/metadata/namespace"),
+                    self.client.default_namespace(),
+                );
+                let mut verdict = self.runtime.block_on(self.create(&object, own))?;
+                if matches!(verdict, Verdict::NoNamespace) {
+                    gaps.insert(format!(
+                        "the quotas and policies of the namespace {own}, which the cluster lacks; the namespace {other} stood in"
+                    ));
+                    verdict = self.runtime.block_on(self.create(&object, other))?;
+                }
+                match verdict {
+                    Verdict::Accepted => accepted += 1,
+                    Verdict::Refused(message) => {
+                        refused.insert(format!("the cluster refuses {name}: {message}"));
+                        break;
+                    }
+                    Verdict::NoNamespace => {
+                        gaps.insert(format!(
+                            "{name}, because the cluster lacks the namespace {other} too"
+                        ));
+                    }
+                    Verdict::Unchecked(reason) => {
+                        gaps.insert(format!("{name}, because {reason}"));
+                    }
+                }
+            }
+        }
+        let count = format!(
+            "the cluster accepts {}",
+            configurator_core::count::counted(accepted, "dry run")
+        );
+        let gaps = gaps
+            .into_iter()
+            .map(|gap| format!("warning: not checked: {gap}"));
+        Ok(Findings {
+            refused,
+            notes: std::iter::once(count).chain(gaps).collect(),
+        })
+    }
+
+    async fn create(&self, object: &Value, namespace: &str) -> Result<Verdict> {
+        let (version, kind) = (text(object, "/apiVersion"), text(object, "/kind"));
+        let group = configurator_core::request::group_of(version);
+        let Some((mut resource, capabilities)) =
+            objects::preferred_kind(&self.client, group, kind).await?
+        else {
+            return Ok(Verdict::Unchecked(
+                "the cluster lacks its CustomResourceDefinition".to_owned(),
+            ));
+        };
+        version.clone_into(&mut resource.api_version);
+        version
+            .rsplit('/')
+            .next()
+            .unwrap_or_default()
+            .clone_into(&mut resource.version);
+        let namespace = if capabilities.scope == Scope::Namespaced {
+            namespace
+        } else {
+            ""
+        };
+        let mut body: DynamicObject = serde_json::from_value(object.clone())?;
+        body.metadata.namespace = (!namespace.is_empty()).then(|| namespace.to_owned());
+        let dry_run = PostParams {
+            dry_run: true,
+            field_manager: None,
+        };
+        let api = objects::api_for(self.client.clone(), &resource, namespace);
+        let status = match api.create(&dry_run, &body).await {
+            Ok(_) => return Ok(Verdict::Accepted),
+            Err(kube::Error::Api(status)) => status,
+            Err(error) => {
+                return Err(error).context("the cluster for the dry runs does not answer");
+            }
+        };
+        let lacks_namespace = status
+            .details
+            .as_ref()
+            .is_some_and(|details| details.kind == "namespaces");
+        Ok(match status.code {
+            // The server looks for an object with the same name last.
+            409 => Verdict::Accepted,
+            404 if lacks_namespace => Verdict::NoNamespace,
+            403 if !self.may_create(&resource, namespace).await? => {
+                Verdict::Unchecked("you may not create it, which a dry run needs".to_owned())
+            }
+            400 | 403 | 404 | 413 | 422 => Verdict::Refused(status.message),
+            _ => anyhow::bail!("the cluster for the dry runs fails: {}", status.message),
+        })
+    }
+
+    async fn may_create(&self, resource: &ApiResource, namespace: &str) -> Result<bool> {
+        let attributes = ResourceAttributes {
+            group: Some(resource.group.clone()),
+            resource: Some(resource.plural.clone()),
+            namespace: Some(namespace.to_owned()),
+            verb: Some("create".to_owned()),
+            ..ResourceAttributes::default()
+        };
+        let review = SelfSubjectAccessReview {
+            spec: SelfSubjectAccessReviewSpec {
+                resource_attributes: Some(attributes),
+                non_resource_attributes: None,
+            },
+            ..SelfSubjectAccessReview::default()
+        };
+        let api: Api<SelfSubjectAccessReview> = Api::all(self.client.clone());
+        let answer = api.create(&PostParams::default(), &review).await?;
+        Ok(answer.status.is_some_and(|status| status.allowed))
+    }
+}
+
+/// Returns a Pod as the controller of a workload would create it. Pod Security and other policies judge only the Pod.
+fn pod_of(workload: &Value, accounts: &BTreeSet<String>) -> Option<Value> {
+    let template = match (text(workload, "/apiVersion"), text(workload, "/kind")) {
+        ("apps/v1", _) | ("batch/v1", "Job") => workload.pointer("/spec/template")?,
+        ("batch/v1", "CronJob") => workload.pointer("/spec/jobTemplate/spec/template")?,
+        _ => return None,
+    };
+    let namespace = text(workload, "/metadata/namespace");
+    let mut pod = template.clone();
+    let identity = json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"namespace": namespace, "name": null, "generateName": "dry-run-"}});
+    json_patch::merge(&mut pod, &identity);
+    let spec = pod.get_mut("spec")?.as_object_mut()?;
+    for field in ["serviceAccountName", "serviceAccount"] {
+        let account = spec.get(field).and_then(Value::as_str);
+        if account.is_some_and(|name| accounts.contains(&format!("{namespace}/{name}"))) {
+            spec.remove(field);
+        }
+    }
+    let claims = objects::items(workload, "/spec/volumeClaimTemplates").iter();
+    let claims = Vec::from_iter(claims.map(|claim| text(claim, "/metadata/name")));
+    let volumes = objects::items(template, "/spec/volumes").iter();
+    let volumes = volumes
+        .filter(|volume| !claims.contains(&text(volume, "/name")))
+        .cloned();
+    let claimed = claims
+        .iter()
+        .map(|name| json!({"name": name, "persistentVolumeClaim": {"claimName": name}}));
+    spec.insert("volumes".to_owned(), volumes.chain(claimed).collect());
+    Some(pod)
+}

@@ -1,0 +1,345 @@
+//! Operators in one file, in the short form, through the program.
+
+use std::fs;
+
+use anyhow::Result;
+use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
+use configurator_tests::program::Program;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+const MANAGES: &str = "manages: [{apiVersion: v1, kind: ConfigMap}]";
+const GREETS: &str = "return desired(a=config_map('a', text='hello'))";
+
+/// A folder with an operator for the Namespace `shop`.
+struct Operator(TempDir);
+
+impl Operator {
+    /// `fields` is a line of the spec, and `body` is the handler's.
+    fn python(fields: &str, body: &str) -> Result<Self> {
+        let body = body.replace('\n', "\n    ");
+        let code = format!(
+            "import logging, jinja2, yaml\n\
+             from configurator_sdk import HandlerError, Output\n\
+             from configurator_sdk.cluster import desired, reconciler\n\
+             from configurator_sdk.kubernetes import CONFIG_MAP, SECRET\n\
+             def config_map(name, **data): return dict(apiVersion='v1', kind='ConfigMap', metadata=dict(name=name), data=data)\n\
+             @reconciler\n\
+             def reconcile(namespace, cluster):\n    {body}\n"
+        );
+        Self::new(fields, json!({"python": code}))
+    }
+
+    fn new(fields: &str, module: Value) -> Result<Self> {
+        let mut spec: Value = configurator_yaml::from_slice(format!("{{{fields}}}").as_bytes())?;
+        spec["watch"] =
+            json!({"apiVersion": "v1", "kind": "Namespace", "fieldSelector": "metadata.name=shop"});
+        spec["limits"] = json!({"deadline": "20s"});
+        spec["module"] = module;
+        let manifest = json!({"apiVersion": "configurator.dev/v1alpha1", "kind": "ClusterConfigurator", "metadata": {"name": "a"}, "spec": spec});
+        let folder = tempfile::tempdir()?;
+        let shop = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}});
+        fs::write(
+            folder.path().join("configurator.yaml"),
+            format!("{shop}\n---\n{manifest}"),
+        )?;
+        fs::create_dir(folder.path().join("scenarios"))?;
+        Ok(Self(folder))
+    }
+
+    fn program(&self, command: &str) -> Program {
+        Program::new(command).folder(self.0.path())
+    }
+
+    fn simulate(&self, scenario: &str) -> Result<Program> {
+        fs::write(self.0.path().join("scenarios/a.yaml"), scenario)?;
+        Ok(self.program("simulate").args(". --update"))
+    }
+}
+
+/// Returns whether a program succeeds, and all that it prints.
+fn printed(program: Program) -> Result<(bool, String)> {
+    let output = program.output()?;
+    Ok((
+        output.status.success(),
+        String::from_utf8([output.stdout, output.stderr].concat())?,
+    ))
+}
+
+#[track_caller]
+fn assert_prints(program: Program, succeeds: bool, parts: &[&str]) {
+    let (has_succeeded, text) = printed(program).unwrap();
+    assert!(
+        has_succeeded == succeeds && parts.iter().all(|part| text.contains(part)),
+        "{parts:?}: {text}"
+    );
+}
+
+#[test]
+fn a_read_is_followed_or_named() -> Result<()> {
+    let body = "team = cluster.get(CONFIG_MAP, 'shop', 'team')\nreturn desired(a=config_map('a', **team['data']))";
+    let team = |name: &str| {
+        format!(
+            "{{apiVersion: v1, kind: ConfigMap, metadata: {{namespace: shop, name: team}}, data: {{owner: {name}}}}}"
+        )
+    };
+    let scenario = format!(
+        "objects: [{}]\nsteps: [{{apply: {}}}]\nexpect: {{objects: [{}]}}",
+        team("ann"),
+        team("bo"),
+        team("bo").replace("team", "a")
+    );
+    let (passes, text) = printed(Operator::python(MANAGES, body)?.simulate(&scenario)?)?;
+    assert!(passes && !text.contains("warning"), "{text}");
+    let stale = Operator::python(&format!("{MANAGES}, cache: {{dependencies: false}}"), body)?;
+    assert_prints(
+        stale.simulate(&scenario)?,
+        false,
+        &["a handler reads configmaps, and nothing runs it again"],
+    );
+    Ok(())
+}
+
+#[test]
+fn rules_hold_only_in_the_namespace_of_the_object() -> Result<()> {
+    let reads = |more: &str| format!("{MANAGES}, reads: [{{apiVersion: v1, kind: Secret{more}}}]");
+    let body = |namespace: &str| format!("cluster.get(SECRET, '{namespace}', 'a')\n{GREETS}");
+    assert_prints(
+        Operator::python(&reads(""), &body("shop"))?.simulate("{}")?,
+        true,
+        &[],
+    );
+    let outside = Operator::python(&reads(""), &body("default"))?;
+    assert_prints(
+        outside.simulate("{}")?.args("--full"),
+        false,
+        &["holds only in the namespace of the watched object"],
+    );
+    let listed = Operator::python(&reads(", namespaces: [default]"), &body("default"))?;
+    assert_prints(listed.simulate("{}")?, true, &[]);
+    let member =
+        "return desired(a=dict(config_map('a'), metadata=dict(name='a', namespace='default')))";
+    assert_prints(
+        Operator::python(MANAGES, member)?.simulate("{}")?,
+        false,
+        &["lacks rules"],
+    );
+
+    let (_, roles) = printed(outside.program("rbac").args("-f configurator.yaml"))?;
+    assert!(
+        roles.contains("secrets") && !roles.contains("SameAsObject"),
+        "{roles}"
+    );
+    assert_prints(
+        outside
+            .program("validate")
+            .args("--expand configurator.yaml"),
+        true,
+        &["SameAsObject", "Orphan"],
+    );
+    Ok(())
+}
+
+#[test]
+fn a_part_without_an_effect_fails_only_the_short_form() -> Result<()> {
+    let scenario = "
+recovery: true
+faults: [{request: configmap shop/a, kind: ApiServerUnavailable, times: 2}]
+http: [{url: 'https://a.test'}]
+reviews: [{kind: SubjectAccessReview, status: {alowed: true}}]
+steps: [{status: {apiVersion: v1, kind: Namespace, metadata: {name: shop}, status: {phaze: Active}}}]
+expect: {absent: [{apiVersion: v1, kind: ConfigMap, namespace: shopp, name: a}, {apiVersion: v1, kind: ConfigMap, namespace: shop, name: b}]}";
+    let parts = [
+        "faults[0]",
+        r#""ConfigMap shop/a""#,
+        "http[0]",
+        "status.alowed",
+        "status.phaze",
+        "shopp never exists",
+    ];
+    assert_prints(
+        Operator::python(MANAGES, GREETS)?.simulate(scenario)?,
+        false,
+        &parts,
+    );
+    let long = "chain: {phases: [{name: reconcile}]}, sets: {}, capabilities: {kubernetes: [\
+        {apiGroups: [''], resources: [configmaps], namespaces: [SameAsObject], verbs: [apply, delete, get, watch]}]}";
+    let (passes, text) = printed(Operator::python(long, GREETS)?.simulate(scenario)?)?;
+    assert!(
+        passes && parts.iter().all(|part| text.contains(part)) && !text.contains("absent[1]"),
+        "{text}"
+    );
+    Ok(())
+}
+
+#[test]
+fn an_endless_fault_ends_and_allocated_addresses_are_no_finding() -> Result<()> {
+    let service = "return desired(a=dict(apiVersion='v1', kind='Service', metadata=dict(name='a'), spec=dict(type='NodePort', ports=[dict(port=80)])))";
+    let operator = Operator::python("manages: [{apiVersion: v1, kind: Service}]", service)?;
+    assert_prints(
+        operator
+            .simulate("{}")?
+            .args("--explore --calls 30 --seed 1"),
+        true,
+        &[],
+    );
+    let endless =
+        operator.simulate("faults: [{request: Service shop/a, kind: ApiServerUnavailable}]")?;
+    assert_prints(
+        endless,
+        false,
+        &[r#"the request "Service shop/a" of shop"#, "`times`"],
+    );
+    Ok(())
+}
+
+#[test]
+fn python_logs_renders_and_takes_seconds() -> Result<()> {
+    let body = "print('printed', yaml.safe_load(jinja2.Template('a: {{ 1 + 1 }}').render()), end='')\n\
+        logging.getLogger('own').info('logged %d', 1)\nlogging.error('alarm')\nreturn Output().again(3600)";
+    let operator = Operator::python(MANAGES, body)?;
+    let (succeeds, text) = printed(
+        operator
+            .program("run")
+            .args("-f configurator.yaml --until-settled --log info"),
+    )?;
+    assert!(succeeds, "{text}");
+    for (level, part) in [
+        ("INFO", "printed {'a': 2}"),
+        ("INFO", "logged 1"),
+        ("ERROR", "alarm"),
+    ] {
+        let is_line = |line: &&str| {
+            [level, part, "object=", "shop"]
+                .iter()
+                .all(|part| line.contains(part))
+        };
+        assert_eq!(text.lines().filter(is_line).count(), 1, "{part}: {text}");
+    }
+    for (wrong, message) in [
+        (
+            "raise HandlerError('later', retry_after='30')",
+            "a duration must be",
+        ),
+        (
+            "return Output().event('Done', 1)",
+            "message must be str, not int",
+        ),
+        ("cluster.get(CONFIG_MAP, 'shop', 7)", "must be str, not int"),
+    ] {
+        assert_prints(
+            Operator::python(MANAGES, wrong)?.simulate("{}")?,
+            false,
+            &["TypeError", message, ".py:8"],
+        );
+    }
+    Ok(())
+}
+
+#[test]
+fn javascript_has_yaml_and_refuses_time_zones() -> Result<()> {
+    let operator = |text: &str| {
+        let code = format!(
+            "import YAML from 'yaml'; import {{ desired, handlers, reconciler }} from 'configurator-sdk';\n\
+             export default handlers({{ reconcile: reconciler(() => desired({{ a: {{ apiVersion: 'v1', kind: 'ConfigMap', metadata: {{ name: 'a' }}, data: {{ text: {text} }} }} }})) }});"
+        );
+        Operator::new(MANAGES, json!({"javascript": code}))
+    };
+    let expected = "expect: {objects: [{apiVersion: v1, kind: ConfigMap, metadata: {namespace: shop, name: a}, data: {text: \"a: 1\\n\"}}]}";
+    assert_prints(
+        operator("YAML.stringify(YAML.parse('{a: 1}'))")?.simulate(expected)?,
+        true,
+        &[],
+    );
+    let zoned = operator("new Date(0).toLocaleTimeString('en-GB', { timeZone: 'Asia/Tokyo' })")?;
+    assert_prints(
+        zoned.simulate("{}")?,
+        false,
+        &["RangeError: toLocaleTimeString takes no locale"],
+    );
+    Ok(())
+}
+
+#[test]
+fn mistakes_in_the_file_say_what_to_do() -> Result<()> {
+    let operator = Operator::new(
+        MANAGES,
+        json!({"python": "def reconcile(namespace, cluster): ..."}),
+    )?;
+    assert_prints(
+        operator.program("validate").args("configurator.yaml"),
+        false,
+        &["put `@reconciler` above"],
+    );
+    let manifest = "
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: code-7g8k2m9c4t}
+---
+apiVersion: configurator.dev/v1alpha1
+kind: Configurator
+metadata: {name: a}
+spec:
+  watch: {apiVersion: v1, kind: Secret}
+  reads: []
+  module: {source: {language: python, configMap: {name: code, key: a.py}}}
+  modules:
+    folded:
+      python: >
+        pass";
+    fs::write(operator.0.path().join("other.yaml"), manifest)?;
+    let (_, text) = printed(operator.program("validate").args("other.yaml"))?;
+    assert!(
+        text.contains("other.yaml:15: `>` joins") && text.contains("disableNameSuffixHash"),
+        "{text}"
+    );
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cluster_judges_what_the_embedded_api_cannot() -> Result<()> {
+    let plane = ControlPlane::start(&ControlPlaneOptions::CLUSTER).await?;
+    let judged = |operator: &Operator, scenario: &str| {
+        anyhow::Ok(
+            operator
+                .simulate(scenario)?
+                .arg("--kubeconfig")
+                .arg(&plane.info().kubernetes.kubeconfig),
+        )
+    };
+    let operator = Operator::python(MANAGES, GREETS)?;
+    assert_prints(
+        judged(&operator, "{}")?,
+        true,
+        &["accepts 1 dry run", "the namespace default stood in"],
+    );
+
+    let hosts = json!({"type": "array", "items": {"type": "string"}, "x-kubernetes-validations": [{"rule": "self.all(h, h.matches('^[a-z]+$'))"}]});
+    let version = json!({"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema": {"type": "object", "properties": {"hosts": hosts}}}});
+    let costly = json!({"objects": [{
+        "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "sites.example.org"},
+        "spec": {"group": "example.org", "scope": "Namespaced", "names": {"kind": "Site", "plural": "sites"}, "versions": [version]},
+    }]});
+    assert_prints(
+        judged(&operator, &costly.to_string())?,
+        false,
+        &["refuses CustomResourceDefinition sites.example.org", "cost"],
+    );
+
+    let job = "return desired(a=dict(apiVersion='batch/v1', kind='Job', metadata=dict(name='a'), spec=dict(template=dict(spec=dict(\
+        restartPolicy='Never', serviceAccountName='missing', containers=[dict(name='a', image='a')])))))";
+    let operator = Operator::python("manages: [{apiVersion: batch/v1, kind: Job}]", job)?;
+    assert_prints(
+        operator
+            .simulate("{}")?
+            .env("KUBECONFIG", &plane.info().kubernetes.kubeconfig),
+        true,
+        &[],
+    );
+    assert_prints(
+        judged(&operator, "{}")?,
+        false,
+        &["refuses the Pods of Job shop/a", "missing"],
+    );
+    Ok(())
+}

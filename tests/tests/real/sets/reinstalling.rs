@@ -1,0 +1,106 @@
+//! A Configurator in the short form leaves its members, and its successor takes them back.
+
+use anyhow::Result;
+use serde_json::{Value, json};
+
+use super::configurator_deletion::{
+    delete_configurator, set_deletion_policy, until_configurator_is_gone,
+};
+use super::scene::{Scene, entry, on_both};
+use super::stores::{key, secret};
+
+const NOTE: &str = "configurator.dev/released";
+
+fn shorten(manifest: &mut Value) {
+    let spec = manifest["spec"].as_object_mut().unwrap();
+    spec.retain(|name, _| !matches!(&**name, "capabilities" | "sets"));
+    spec.insert(
+        "manages".into(),
+        json!([{"apiVersion": "v1", "kind": "ConfigMap"}]),
+    );
+}
+
+async fn uninstall(scene: &Scene) -> Result<()> {
+    delete_configurator(scene).await?;
+    until_configurator_is_gone(scene).await
+}
+
+on_both!(
+    /// Changing the form writes no member. A successor repairs the members, keeps the fields of others, and deletes them with their owner.
+    a_successor_continues,
+    async |scene: Scene| {
+        let once = |text: &str| {
+            let mut once = entry("once", text);
+            once["onExisting"] = json!("createOnly");
+            once
+        };
+        scene.owner("web", json!([entry("a", "1"), once("1")])).await?;
+        scene.until_state("web", "Ready").await?;
+        let before = scene.config_map("a").await?.unwrap();
+        scene.configure(shorten).await?;
+        scene.owner("web", json!([entry("a", "1"), once("2"), entry("b", "1")])).await?;
+        scene.until_status("web", "b is ready", |status| status.ready == 3).await?;
+        assert_eq!(scene.config_map("a").await?.unwrap(), before);
+
+        uninstall(&scene).await?;
+        assert_eq!(scene.members().await?, [""; 0]);
+        let edit = json!({"data": {"text": "edited", "other": "kept"}});
+        scene.patch_externally("v1", "ConfigMap", "a", edit).await?;
+        scene.configure(shorten).await?;
+        scene.until_state("web", "Ready").await?;
+        assert_eq!(scene.members().await?, ["a", "b", "once"]);
+        for (name, data) in [("a", json!({"text": "1", "other": "kept"})), ("once", json!({"text": "1"}))] {
+            let member = scene.config_map(name).await?.unwrap();
+            assert_eq!(member["data"], data);
+            assert_eq!(member["metadata"]["annotations"].get(NOTE), None);
+        }
+        assert_eq!(scene.config_map("a").await?.unwrap()["metadata"]["uid"], before["metadata"]["uid"]);
+        scene.delete_owner("web").await?;
+        for name in ["a", "b", "once"] {
+            scene.until_gone(name).await?;
+        }
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// Neither another owner nor a copy of a released member counts.
+    nothing_else_is_adopted,
+    async |scene: Scene| {
+        scene.configure(shorten).await?;
+        scene.owner("web", json!([entry("a", "1")])).await?;
+        scene.until_state("web", "Ready").await?;
+        uninstall(&scene).await?;
+        let annotations = scene.config_map("a").await?.unwrap()["metadata"]["annotations"].take();
+        assert!(annotations[NOTE].is_string());
+        let metadata = json!({"name": "copy", "namespace": scene.name, "annotations": annotations});
+        scene.world.apply(&json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata})).await?;
+        scene.owner("web", json!([entry("copy", "2")])).await?;
+        scene.owner("other", json!([entry("a", "2")])).await?;
+        scene.world.apply(&scene.declaration(shorten)).await?;
+        for owner in ["web", "other"] {
+            scene.until_reason(owner, "exists and belongs to no set").await?;
+        }
+        assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "1");
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// A generated secret keeps its value.
+    keys_and_secrets_return_too,
+    async |scene: Scene| {
+        scene.with_stores().await?;
+        scene.owner("web", json!([key(&scene, "k", "1"), secret(&scene, "s")])).await?;
+        scene.until_state("web", "Ready").await?;
+        let generated = scene.secret("s").await?;
+        set_deletion_policy(&scene, "Orphan").await?;
+        uninstall(&scene).await?;
+        scene.with_stores().await?;
+        scene.until_state("web", "Ready").await?;
+        assert_eq!(scene.secret("s").await?, generated);
+        scene.delete_owner("web").await?;
+        scene.until_value("k", None).await?;
+        scene.world.stop().await
+    }
+);
