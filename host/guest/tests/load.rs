@@ -276,7 +276,9 @@ fn a_module_whose_describe_fails_is_refused() {
 fn an_invalid_description_is_refused() {
     check(
         &Guest::new().describe(json!({"handlers": []})).build(),
-        expect!["a.wasm has an invalid description: it lists no handler"],
+        expect![
+            "a.wasm has an invalid description: it lists no handler; in Python, put `@reconciler` above the function, and in JavaScript, name it in `handlers({…})`"
+        ],
     );
     check(
         &Guest::new()

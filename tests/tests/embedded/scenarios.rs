@@ -40,7 +40,7 @@ fn every_scenario_matches_its_golden_file() -> Result<()> {
         for file in files {
             let scenario = read(&file)?;
             assert!(
-                scenario.recovery,
+                scenario.recovery || scenario.has_short_form(),
                 "{} lacks `recovery: true`",
                 scenario.name()
             );

@@ -326,8 +326,11 @@ async fn a_cluster_judges_what_the_embedded_api_cannot() -> Result<()> {
         &["refuses CustomResourceDefinition sites.example.org", "cost"],
     );
 
+    let labels = json!({"pod-security.kubernetes.io/enforce": "restricted"});
+    let shop = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop", "labels": labels}});
+    configurator_tests::world::apply(&plane.info().client().await?, &shop).await?;
     let job = "return desired(a=dict(apiVersion='batch/v1', kind='Job', metadata=dict(name='a'), spec=dict(template=dict(spec=dict(\
-        restartPolicy='Never', serviceAccountName='missing', containers=[dict(name='a', image='a')])))))";
+        restartPolicy='Never', containers=[dict(name='a', image='a')])))))";
     let operator = Operator::python("manages: [{apiVersion: batch/v1, kind: Job}]", job)?;
     assert_prints(
         operator
@@ -339,7 +342,7 @@ async fn a_cluster_judges_what_the_embedded_api_cannot() -> Result<()> {
     assert_prints(
         judged(&operator, "{}")?,
         false,
-        &["refuses the Pods of Job shop/a", "missing"],
+        &["refuses the Pods of Job shop/a", "PodSecurity"],
     );
     Ok(())
 }

@@ -137,7 +137,7 @@ spec:
     };
     let lines: Vec<String> = logged.lines().map(line).collect();
     expect![[r#"
-        WARN configurator::guest: well\n2026-01-31T08:00:00Z ERROR configurator_host: forged\x1b[2J configurator="forger" phase="root" run=RUN fields=""
+        WARN configurator::guest: well\n2026-01-31T08:00:00Z ERROR configurator_host: forged\x1b[2J configurator="forger" object="default" phase="root" run=RUN fields=""
         WARN configurator_host::worker::failures: the object has failed; the host processes it again at its next change or resync configurator=forger object=default fault=ResourceGeneric: bad\n✓ forger default succeeded\r\u{1b}[2J failures=1"#]]
     .assert_eq(&lines.join("\n"));
     Ok(())

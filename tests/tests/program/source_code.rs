@@ -132,7 +132,7 @@ fn validate_names_the_line_or_the_field() -> Result<()> {
           spec.module.source.configMap.namespace: a Configurator reaches only its namespace, default, not "other": leave it out, or use a ClusterConfigurator
           spec.module.source.configMap.namespace: is required in a ClusterConfigurator
           spec.module.source: Invalid value: set exactly one of inline and configMap
-          spec.module: default/code/main could not be loaded: the interpreter for JavaScript is unavailable: no module folder has javascript_interpreter.wasm; extract the whole archive of a release, or install Node.js and Python and run `cargo xtask guests interpreters` in a checkout
+          spec.module: default/code/main could not be loaded: the interpreter for JavaScript is unavailable: no module folder has javascript_interpreter.wasm; run `configurator build --builtin javascript`, which needs Node.js, or extract the whole archive of a release
     "#]].assert_eq(&text);
     Ok(())
 }

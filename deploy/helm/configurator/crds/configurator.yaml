@@ -61,16 +61,14 @@ spec:
                 nullable: true
                 properties:
                   dependencies:
-                    default: false
-                    description: >-
-                      Runs an object again when a Kubernetes object or list changes that its last run
-                      read. Reads of stores and HTTP are not tracked.
+                    description: |-
+                      Runs an object again when a Kubernetes object or list changes that its last run read. Reads of stores and HTTP are not tracked.
+                      Defaults to true in the short form, and otherwise to false.
                     type: boolean
                   reads:
-                    default: false
-                    description: >-
-                      Makes `cached` the default of every `get` and `list`, and skips applies and
-                      status writes that would change nothing.
+                    description: |-
+                      Makes `cached` the default of every `get` and `list`, and skips applies and status writes that would change nothing. Defaults to
+                      true in the short form, and otherwise to false.
                     type: boolean
                 type: object
               capabilities:
@@ -128,9 +126,9 @@ spec:
                             type: string
                           type: array
                         namespaces:
-                          description: >-
-                            Namespaces of Pods. A namespaced Configurator and a ConfiguratorPolicy default
-                            to the Configurator's namespace.
+                          description: |-
+                            Namespaces of Pods. A namespaced Configurator and a ConfiguratorPolicy default to the Configurator's namespace.
+                            `[SameAsObject]` means the namespace of the watched object, and is the default in the short form.
                           items:
                             type: string
                           type: array
@@ -220,7 +218,9 @@ spec:
                             type: string
                           type: array
                         namespaces:
-                          description: Namespaces. `*` grants access to all namespaces and to cluster-scoped resources.
+                          description: |-
+                            Namespaces. `*` grants access to all namespaces and to cluster-scoped resources. `[SameAsObject]` grants access only
+                            to the namespace of the watched object, or to the watched Namespace. It is the default in the short form.
                           items:
                             type: string
                           type: array
@@ -385,15 +385,12 @@ spec:
                 minimum: 1.0
                 type: integer
               deletion:
-                default:
-                  by: Ledger
-                  phases: []
-                  sets: Block
                 description: Settings for handling the deletion of objects.
                 properties:
                   by:
-                    default: Ledger
-                    description: The method that the host uses to detect deletions.
+                    description: |-
+                      The method that the host uses to detect deletions. Defaults to `Ledger`. The short form defaults to `Finalizer`, except for Pods,
+                      Nodes and Namespaces.
                     enum:
                     - Ledger
                     - Finalizer
@@ -452,10 +449,9 @@ spec:
                     maxItems: 64
                     type: array
                   sets:
-                    default: Block
                     description: |-
                       The action to take on the desired sets when you delete the Configurator itself. A desired set consists of the members (objects, keys
-                      and secrets) that the host maintains for one watched object, its owner.
+                      and secrets) that the host maintains for one watched object, its owner. Defaults to `Block`, and to `Orphan` in the short form.
                     enum:
                     - Block
                     - Delete
@@ -1723,6 +1719,48 @@ spec:
                 - fieldPath: .phases
                   message: phase names must be unique
                   rule: self.phases.all(p, self.phases.exists_one(q, q.name == p.name))
+              manages:
+                description: "The kinds of the objects that the handler returns. This field or `reads` selects the short form: the host calls `reconcile`, keeps its set, follows its reads, prefers finalizers, and leaves the members when you delete the Configurator. An explicit field wins."
+                items:
+                  description: Objects of one kind.
+                  properties:
+                    apiVersion:
+                      description: The API version, such as `apps/v1`.
+                      minLength: 1
+                      type: string
+                    kind:
+                      description: The kind, such as `Deployment`.
+                      minLength: 1
+                      type: string
+                    names:
+                      description: |-
+                        Names of objects. `*` matches any number of characters. Defaults to all. A cluster-scoped kind needs this field, or
+                        `namespaces: ["*"]`.
+                      items:
+                        type: string
+                      minItems: 1
+                      nullable: true
+                      type: array
+                    namespaces:
+                      description: |-
+                        Namespaces. `*` matches any number of characters. Defaults to the namespace of the watched object, or to the watched Namespace. A
+                        cluster-scoped custom kind needs `["*"]`.
+                      items:
+                        type: string
+                      minItems: 1
+                      nullable: true
+                      type: array
+                    plural:
+                      description: The plural of the kind. Set it only if it is irregular.
+                      minLength: 1
+                      nullable: true
+                      type: string
+                  required:
+                  - apiVersion
+                  - kind
+                  type: object
+                maxItems: 256
+                type: array
               module:
                 description: "The handlers: a WebAssembly component, or source code."
                 properties:
@@ -1755,6 +1793,11 @@ spec:
                   file:
                     description: A file in one of the host's module folders.
                     nullable: true
+                    type: string
+                  javascript:
+                    description: "Source code. Short for `source: {language: javascript, inline: …}`."
+                    maxLength: 1048576
+                    minLength: 1
                     type: string
                   oci:
                     description: An artifact in an OCI registry.
@@ -1794,6 +1837,11 @@ spec:
                     required:
                     - reference
                     type: object
+                  python:
+                    description: "Source code. Short for `source: {language: python, inline: …}`."
+                    maxLength: 1048576
+                    minLength: 1
+                    type: string
                   rollout:
                     description: The rollout strategy for a new module. Valid only in `spec.module`.
                     properties:
@@ -1884,8 +1932,8 @@ spec:
                       rule: has(self.inline) != has(self.configMap)
                 type: object
                 x-kubernetes-validations:
-                - message: "a module needs one source: file, configMap, oci or source"
-                  rule: "[has(self.file), has(self.configMap), has(self.oci), has(self.source)].exists_one(named, named)"
+                - message: "a module needs one source: file, configMap, oci or source, which python and javascript abbreviate"
+                  rule: "[has(self.file), has(self.configMap), has(self.oci), has(self.source), has(self.python), has(self.javascript)].exists_one(named, named)"
                 - message: a module in a ConfigMap needs a digest
                   rule: "!has(self.configMap) || has(self.digest)"
               modules:
@@ -1923,6 +1971,11 @@ spec:
                     file:
                       description: A file in one of the host's module folders.
                       nullable: true
+                      type: string
+                    javascript:
+                      description: "Source code. Short for `source: {language: javascript, inline: …}`."
+                      maxLength: 1048576
+                      minLength: 1
                       type: string
                     oci:
                       description: An artifact in an OCI registry.
@@ -1962,6 +2015,11 @@ spec:
                       required:
                       - reference
                       type: object
+                    python:
+                      description: "Source code. Short for `source: {language: python, inline: …}`."
+                      maxLength: 1048576
+                      minLength: 1
+                      type: string
                     rollout:
                       description: The rollout strategy for a new module. Valid only in `spec.module`.
                       properties:
@@ -2052,8 +2110,8 @@ spec:
                         rule: has(self.inline) != has(self.configMap)
                   type: object
                   x-kubernetes-validations:
-                  - message: "a module needs one source: file, configMap, oci or source"
-                    rule: "[has(self.file), has(self.configMap), has(self.oci), has(self.source)].exists_one(named, named)"
+                  - message: "a module needs one source: file, configMap, oci or source, which python and javascript abbreviate"
+                    rule: "[has(self.file), has(self.configMap), has(self.oci), has(self.source), has(self.python), has(self.javascript)].exists_one(named, named)"
                   - message: a module in a ConfigMap needs a digest
                     rule: "!has(self.configMap) || has(self.digest)"
                 description: |-
@@ -2138,6 +2196,48 @@ spec:
                   - message: must have either a configMap or a secret
                     rule: has(self.configMap) != has(self.secret)
                 maxItems: 16
+                type: array
+              reads:
+                description: The kinds that the handler reads. See `manages`.
+                items:
+                  description: Objects of one kind.
+                  properties:
+                    apiVersion:
+                      description: The API version, such as `apps/v1`.
+                      minLength: 1
+                      type: string
+                    kind:
+                      description: The kind, such as `Deployment`.
+                      minLength: 1
+                      type: string
+                    names:
+                      description: |-
+                        Names of objects. `*` matches any number of characters. Defaults to all. A cluster-scoped kind needs this field, or
+                        `namespaces: ["*"]`.
+                      items:
+                        type: string
+                      minItems: 1
+                      nullable: true
+                      type: array
+                    namespaces:
+                      description: |-
+                        Namespaces. `*` matches any number of characters. Defaults to the namespace of the watched object, or to the watched Namespace. A
+                        cluster-scoped custom kind needs `["*"]`.
+                      items:
+                        type: string
+                      minItems: 1
+                      nullable: true
+                      type: array
+                    plural:
+                      description: The plural of the kind. Set it only if it is irregular.
+                      minLength: 1
+                      nullable: true
+                      type: string
+                  required:
+                  - apiVersion
+                  - kind
+                  type: object
+                maxItems: 256
                 type: array
               record:
                 description: >-
@@ -2742,12 +2842,10 @@ spec:
             type: object
             x-kubernetes-validations:
             - message: must have either a chain or a machine, or only webhooks
-              rule: "has(self.chain) ? !has(self.machine) : has(self.machine) || has(self.webhooks)"
+              rule: "has(self.chain) ? !has(self.machine) : has(self.machine) || has(self.webhooks) || has(self.manages) || has(self.reads)"
             - fieldPath: .deletion.by
               message: "the host never places a finalizer on Pods, Nodes or Namespaces: use deletion.by: Ledger"
-              rule: >-
-                self.deletion.by != 'Finalizer' || !(self.watch.apiVersion == 'v1' &&
-                self.watch.kind in ['Pod', 'Node', 'Namespace'])
+              rule: "!has(self.deletion) || !has(self.deletion.by) || self.deletion.by != 'Finalizer' || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])"
             - fieldPath: .sets
               message: "sets are not valid with batches: a set belongs to one object"
               rule: "!has(self.sets) || !has(self.chain) || !has(self.chain.batch)"
@@ -3508,16 +3606,14 @@ spec:
                 nullable: true
                 properties:
                   dependencies:
-                    default: false
-                    description: >-
-                      Runs an object again when a Kubernetes object or list changes that its last run
-                      read. Reads of stores and HTTP are not tracked.
+                    description: |-
+                      Runs an object again when a Kubernetes object or list changes that its last run read. Reads of stores and HTTP are not tracked.
+                      Defaults to true in the short form, and otherwise to false.
                     type: boolean
                   reads:
-                    default: false
-                    description: >-
-                      Makes `cached` the default of every `get` and `list`, and skips applies and
-                      status writes that would change nothing.
+                    description: |-
+                      Makes `cached` the default of every `get` and `list`, and skips applies and status writes that would change nothing. Defaults to
+                      true in the short form, and otherwise to false.
                     type: boolean
                 type: object
               capabilities:
@@ -3575,9 +3671,9 @@ spec:
                             type: string
                           type: array
                         namespaces:
-                          description: >-
-                            Namespaces of Pods. A namespaced Configurator and a ConfiguratorPolicy default
-                            to the Configurator's namespace.
+                          description: |-
+                            Namespaces of Pods. A namespaced Configurator and a ConfiguratorPolicy default to the Configurator's namespace.
+                            `[SameAsObject]` means the namespace of the watched object, and is the default in the short form.
                           items:
                             type: string
                           type: array
@@ -3667,7 +3763,9 @@ spec:
                             type: string
                           type: array
                         namespaces:
-                          description: Namespaces. `*` grants access to all namespaces and to cluster-scoped resources.
+                          description: |-
+                            Namespaces. `*` grants access to all namespaces and to cluster-scoped resources. `[SameAsObject]` grants access only
+                            to the namespace of the watched object, or to the watched Namespace. It is the default in the short form.
                           items:
                             type: string
                           type: array
@@ -3832,15 +3930,12 @@ spec:
                 minimum: 1.0
                 type: integer
               deletion:
-                default:
-                  by: Ledger
-                  phases: []
-                  sets: Block
                 description: Settings for handling the deletion of objects.
                 properties:
                   by:
-                    default: Ledger
-                    description: The method that the host uses to detect deletions.
+                    description: |-
+                      The method that the host uses to detect deletions. Defaults to `Ledger`. The short form defaults to `Finalizer`, except for Pods,
+                      Nodes and Namespaces.
                     enum:
                     - Ledger
                     - Finalizer
@@ -3899,10 +3994,9 @@ spec:
                     maxItems: 64
                     type: array
                   sets:
-                    default: Block
                     description: |-
                       The action to take on the desired sets when you delete the Configurator itself. A desired set consists of the members (objects, keys
-                      and secrets) that the host maintains for one watched object, its owner.
+                      and secrets) that the host maintains for one watched object, its owner. Defaults to `Block`, and to `Orphan` in the short form.
                     enum:
                     - Block
                     - Delete
@@ -5170,6 +5264,48 @@ spec:
                 - fieldPath: .phases
                   message: phase names must be unique
                   rule: self.phases.all(p, self.phases.exists_one(q, q.name == p.name))
+              manages:
+                description: "The kinds of the objects that the handler returns. This field or `reads` selects the short form: the host calls `reconcile`, keeps its set, follows its reads, prefers finalizers, and leaves the members when you delete the Configurator. An explicit field wins."
+                items:
+                  description: Objects of one kind.
+                  properties:
+                    apiVersion:
+                      description: The API version, such as `apps/v1`.
+                      minLength: 1
+                      type: string
+                    kind:
+                      description: The kind, such as `Deployment`.
+                      minLength: 1
+                      type: string
+                    names:
+                      description: |-
+                        Names of objects. `*` matches any number of characters. Defaults to all. A cluster-scoped kind needs this field, or
+                        `namespaces: ["*"]`.
+                      items:
+                        type: string
+                      minItems: 1
+                      nullable: true
+                      type: array
+                    namespaces:
+                      description: |-
+                        Namespaces. `*` matches any number of characters. Defaults to the namespace of the watched object, or to the watched Namespace. A
+                        cluster-scoped custom kind needs `["*"]`.
+                      items:
+                        type: string
+                      minItems: 1
+                      nullable: true
+                      type: array
+                    plural:
+                      description: The plural of the kind. Set it only if it is irregular.
+                      minLength: 1
+                      nullable: true
+                      type: string
+                  required:
+                  - apiVersion
+                  - kind
+                  type: object
+                maxItems: 256
+                type: array
               module:
                 description: "The handlers: a WebAssembly component, or source code."
                 properties:
@@ -5202,6 +5338,11 @@ spec:
                   file:
                     description: A file in one of the host's module folders.
                     nullable: true
+                    type: string
+                  javascript:
+                    description: "Source code. Short for `source: {language: javascript, inline: …}`."
+                    maxLength: 1048576
+                    minLength: 1
                     type: string
                   oci:
                     description: An artifact in an OCI registry.
@@ -5241,6 +5382,11 @@ spec:
                     required:
                     - reference
                     type: object
+                  python:
+                    description: "Source code. Short for `source: {language: python, inline: …}`."
+                    maxLength: 1048576
+                    minLength: 1
+                    type: string
                   rollout:
                     description: The rollout strategy for a new module. Valid only in `spec.module`.
                     properties:
@@ -5331,8 +5477,8 @@ spec:
                       rule: has(self.inline) != has(self.configMap)
                 type: object
                 x-kubernetes-validations:
-                - message: "a module needs one source: file, configMap, oci or source"
-                  rule: "[has(self.file), has(self.configMap), has(self.oci), has(self.source)].exists_one(named, named)"
+                - message: "a module needs one source: file, configMap, oci or source, which python and javascript abbreviate"
+                  rule: "[has(self.file), has(self.configMap), has(self.oci), has(self.source), has(self.python), has(self.javascript)].exists_one(named, named)"
                 - message: a module in a ConfigMap needs a digest
                   rule: "!has(self.configMap) || has(self.digest)"
               modules:
@@ -5370,6 +5516,11 @@ spec:
                     file:
                       description: A file in one of the host's module folders.
                       nullable: true
+                      type: string
+                    javascript:
+                      description: "Source code. Short for `source: {language: javascript, inline: …}`."
+                      maxLength: 1048576
+                      minLength: 1
                       type: string
                     oci:
                       description: An artifact in an OCI registry.
@@ -5409,6 +5560,11 @@ spec:
                       required:
                       - reference
                       type: object
+                    python:
+                      description: "Source code. Short for `source: {language: python, inline: …}`."
+                      maxLength: 1048576
+                      minLength: 1
+                      type: string
                     rollout:
                       description: The rollout strategy for a new module. Valid only in `spec.module`.
                       properties:
@@ -5499,8 +5655,8 @@ spec:
                         rule: has(self.inline) != has(self.configMap)
                   type: object
                   x-kubernetes-validations:
-                  - message: "a module needs one source: file, configMap, oci or source"
-                    rule: "[has(self.file), has(self.configMap), has(self.oci), has(self.source)].exists_one(named, named)"
+                  - message: "a module needs one source: file, configMap, oci or source, which python and javascript abbreviate"
+                    rule: "[has(self.file), has(self.configMap), has(self.oci), has(self.source), has(self.python), has(self.javascript)].exists_one(named, named)"
                   - message: a module in a ConfigMap needs a digest
                     rule: "!has(self.configMap) || has(self.digest)"
                 description: |-
@@ -5585,6 +5741,48 @@ spec:
                   - message: must have either a configMap or a secret
                     rule: has(self.configMap) != has(self.secret)
                 maxItems: 16
+                type: array
+              reads:
+                description: The kinds that the handler reads. See `manages`.
+                items:
+                  description: Objects of one kind.
+                  properties:
+                    apiVersion:
+                      description: The API version, such as `apps/v1`.
+                      minLength: 1
+                      type: string
+                    kind:
+                      description: The kind, such as `Deployment`.
+                      minLength: 1
+                      type: string
+                    names:
+                      description: |-
+                        Names of objects. `*` matches any number of characters. Defaults to all. A cluster-scoped kind needs this field, or
+                        `namespaces: ["*"]`.
+                      items:
+                        type: string
+                      minItems: 1
+                      nullable: true
+                      type: array
+                    namespaces:
+                      description: |-
+                        Namespaces. `*` matches any number of characters. Defaults to the namespace of the watched object, or to the watched Namespace. A
+                        cluster-scoped custom kind needs `["*"]`.
+                      items:
+                        type: string
+                      minItems: 1
+                      nullable: true
+                      type: array
+                    plural:
+                      description: The plural of the kind. Set it only if it is irregular.
+                      minLength: 1
+                      nullable: true
+                      type: string
+                  required:
+                  - apiVersion
+                  - kind
+                  type: object
+                maxItems: 256
                 type: array
               record:
                 description: >-
@@ -6189,12 +6387,10 @@ spec:
             type: object
             x-kubernetes-validations:
             - message: must have either a chain or a machine, or only webhooks
-              rule: "has(self.chain) ? !has(self.machine) : has(self.machine) || has(self.webhooks)"
+              rule: "has(self.chain) ? !has(self.machine) : has(self.machine) || has(self.webhooks) || has(self.manages) || has(self.reads)"
             - fieldPath: .deletion.by
               message: "the host never places a finalizer on Pods, Nodes or Namespaces: use deletion.by: Ledger"
-              rule: >-
-                self.deletion.by != 'Finalizer' || !(self.watch.apiVersion == 'v1' &&
-                self.watch.kind in ['Pod', 'Node', 'Namespace'])
+              rule: "!has(self.deletion) || !has(self.deletion.by) || self.deletion.by != 'Finalizer' || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])"
             - fieldPath: .sets
               message: "sets are not valid with batches: a set belongs to one object"
               rule: "!has(self.sets) || !has(self.chain) || !has(self.chain.batch)"
@@ -7858,9 +8054,9 @@ spec:
                             type: string
                           type: array
                         namespaces:
-                          description: >-
-                            Namespaces of Pods. A namespaced Configurator and a ConfiguratorPolicy default
-                            to the Configurator's namespace.
+                          description: |-
+                            Namespaces of Pods. A namespaced Configurator and a ConfiguratorPolicy default to the Configurator's namespace.
+                            `[SameAsObject]` means the namespace of the watched object, and is the default in the short form.
                           items:
                             type: string
                           type: array
@@ -7950,7 +8146,9 @@ spec:
                             type: string
                           type: array
                         namespaces:
-                          description: Namespaces. `*` grants access to all namespaces and to cluster-scoped resources.
+                          description: |-
+                            Namespaces. `*` grants access to all namespaces and to cluster-scoped resources. `[SameAsObject]` grants access only
+                            to the namespace of the watched object, or to the watched Namespace. It is the default in the short form.
                           items:
                             type: string
                           type: array

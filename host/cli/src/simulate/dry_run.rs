@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context as _, Result};
+use configurator_host::cluster::race::Race;
 use configurator_host::objects::{self, text};
 use k8s_openapi::api::authorization::v1::{
     ResourceAttributes, SelfSubjectAccessReview, SelfSubjectAccessReviewSpec,
@@ -142,6 +143,10 @@ impl Judge {
         let api = objects::api_for(self.client.clone(), &resource, namespace);
         let status = match api.create(&dry_run, &body).await {
             Ok(_) => return Ok(Verdict::Accepted),
+            // The server looks for an object with the same name last.
+            Err(error) if Race::of(&error, &resource.plural) == Some(Race::Created) => {
+                return Ok(Verdict::Accepted);
+            }
             Err(kube::Error::Api(status)) => status,
             Err(error) => {
                 return Err(error).context("the cluster for the dry runs does not answer");
@@ -152,13 +157,13 @@ impl Judge {
             .as_ref()
             .is_some_and(|details| details.kind == "namespaces");
         Ok(match status.code {
-            // The server looks for an object with the same name last.
-            409 => Verdict::Accepted,
             404 if lacks_namespace => Verdict::NoNamespace,
             403 if !self.may_create(&resource, namespace).await? => {
                 Verdict::Unchecked("you may not create it, which a dry run needs".to_owned())
             }
-            400 | 403 | 404 | 413 | 422 => Verdict::Refused(status.message),
+            400..=499 if !matches!(status.code, 401 | 408 | 429) => {
+                Verdict::Refused(status.message)
+            }
             _ => anyhow::bail!("the cluster for the dry runs fails: {}", status.message),
         })
     }

@@ -34,6 +34,19 @@ pub(super) fn of_kind(group: &str, kind: &str) -> Table {
     match (group, kind) {
         ("", "Service") => &[("spec", Below(SERVICE))],
         ("", "PersistentVolume") => &[("spec", Below(PERSISTENT_VOLUME))],
+        ("apiextensions.k8s.io", "CustomResourceDefinition") => &[(
+            "spec.versions.*.additionalPrinterColumns.*.format",
+            OneOf(&[
+                "byte",
+                "date",
+                "date-time",
+                "double",
+                "float",
+                "int32",
+                "int64",
+                "password",
+            ]),
+        )],
         ("apps", "Deployment") => DEPLOYMENT,
         ("apps", "StatefulSet") => STATEFUL_SET,
         ("apps", "DaemonSet") => DAEMON_SET,

@@ -211,7 +211,12 @@ impl World<'_> {
         let strict = PatchParams::default().validation_strict();
         let mut changed = api.patch_status(&name.name, &strict, &patch).await;
         if let Err(kube::Error::Api(refusal)) = &changed {
-            let message = format!("{step} has a field that the API drops: {}", refusal.message);
+            // The message starts with the whole object.
+            let fields = refusal.message.rsplit("strict decoding error: ").next();
+            let message = format!(
+                "{step} has a field that the API drops: {}",
+                fields.unwrap_or_default()
+            );
             changed = api
                 .patch_status(&name.name, &PatchParams::default(), &patch)
                 .await;

@@ -355,6 +355,11 @@ impl Collector<'_> {
                 .iter()
                 .filter(|member| text(member, "/kind") == "CustomResourceDefinition"),
         );
+        // The members of a Namespace are in that Namespace by default.
+        let namespace = run
+            .members()
+            .first()
+            .map_or("", |owner| run.configurator().scope_of(&owner.key));
         for member in &members {
             let (group, kind) = (group_of(member), text(member, "/kind"));
             let namespace = member

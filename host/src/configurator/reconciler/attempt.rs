@@ -203,6 +203,10 @@ impl Attempt {
         {
             return Fallback::Needless;
         }
+        // Running the revision would end the doubt that holds the declared module.
+        if refusal.reason == REVISION_HELD {
+            return Fallback::Refused(refusal.clone());
+        }
         if let Some(record) = record.as_ref().filter(|_| !refusal.is_denial)
             && let Err(held) = check_doubt(newest, record, None)
         {
