@@ -8,13 +8,13 @@ export function installPolyfills(global = globalThis) {
   global.TextEncoder ??= Utf8Encoder;
   global.TextDecoder ??= Utf8Decoder;
   global.console ??= console();
-  if (global.Intl === undefined) {
-    refuseLocales(global);
+  if (globalThis.Intl === undefined) {
+    refuseLocales();
   }
 }
 
 /** Makes the methods throw whose locale and options the engine would ignore, such as a time zone. */
-function refuseLocales({ Array, BigInt, Date, Number, String }) {
+function refuseLocales() {
   const methods = [
     [Array, 'toLocaleString'],
     [BigInt, 'toLocaleString'],

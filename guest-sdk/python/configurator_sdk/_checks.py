@@ -4,7 +4,7 @@ import dataclasses
 import enum
 import types
 import typing
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import Any, TypeVar
 
 from . import wire
@@ -27,6 +27,11 @@ def instance(value: _Value, expected: type, name: str) -> _Value:
     if not isinstance(value, expected):
         _refuse(value, name, f"the result of `{_MAKERS[expected]}`")
     return value
+
+
+def texts(values: Iterable[str]) -> list[str]:
+    """Returns a list of texts. One text stands for itself, not for its letters."""
+    return [values] if isinstance(values, str) and values else list(values)
 
 
 _MAKERS: dict[type, str] = {wire.ResourceRequest: "request", wire.DesiredEntry: "desired_entry", wire.DesiredSet: "desired_set"}
@@ -55,7 +60,9 @@ def _compile(hint: Any) -> _Check:
         return _record(hint)
     if hint is int:
         return _number
-    if hint is bool or not isinstance(hint, type):
+    if hint is bool:
+        return _flag
+    if not isinstance(hint, type):
         return lambda _value, _name: None
     expected = f"a constant of {hint.__name__}" if issubclass(hint, enum.Enum) else hint.__name__
 
@@ -64,6 +71,12 @@ def _compile(hint: Any) -> _Check:
             _refuse(value, name, expected)
 
     return check
+
+
+def _flag(value: Any, name: str) -> None:
+    # The text "false" would count as true.
+    if isinstance(value, str):
+        _refuse(value, name, "True or False")
 
 
 def _number(value: Any, name: str) -> None:

@@ -10,7 +10,7 @@ from datetime import timedelta
 from typing import Any
 
 from . import kubernetes, wire
-from ._checks import checked, instance
+from ._checks import checked, instance, texts
 from ._options import constant
 from .errors import milliseconds
 from .wire import OnConflict, OnDelete, OnExisting, OnImmutable, TerminationPolicy
@@ -56,14 +56,14 @@ def desired_entry(
     entry = wire.DesiredEntry(
         name,
         content if isinstance(content, _CONTENTS) else kubernetes.content(content),
-        list(depends_on),
+        texts(depends_on),
         constant("ready_when", ready_when, "Readiness.HEALTHY"),
         failed_when,
         milliseconds(timeout),
         constant("on_existing", on_existing, "OnExisting.REFUSE"),
         constant("on_conflict", on_conflict, "OnConflict.FAIL"),
         constant("on_immutable", on_immutable, "OnImmutable.FAIL"),
-        list(ignored_paths),
+        texts(ignored_paths),
         constant("on_delete", on_delete, "OnDelete.RETAIN"),
     )
     return checked(entry)
@@ -103,7 +103,7 @@ def desired_set(
     has_orders = orders.provision or orders.update or orders.terminate
     return wire.DesiredSet(
         [instance(entry, wire.DesiredEntry, "an entry") for entry in entries],
-        allow_empty,
+        checked(allow_empty, bool, "allow_empty"),
         None if termination is None else checked(termination, name="the termination policy"),
         orders if has_orders else None,
         [instance(request, wire.ResourceRequest, "an item of pre_terminate") for request in pre_terminate],

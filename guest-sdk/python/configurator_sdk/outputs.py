@@ -5,7 +5,7 @@ from datetime import timedelta
 from typing import Any
 
 from . import document, wire
-from ._checks import checked, instance
+from ._checks import checked, instance, texts
 from ._options import constant
 from .errors import HandlerError, milliseconds
 from .wire import BatchErrorStrategy, EventType, ExecuteStrategy, ObjectKey, ObjectRef
@@ -125,7 +125,7 @@ class Output:
         objects: Iterable[ObjectKey] = (),
     ) -> "Output":
         """In a machine: waits without occupying memory in the host. The host enters this handler again at the first of these events."""
-        self._wire.outcome = wire.Outcome_Wait(checked(wire.Wake(milliseconds(after), list(signals), list(objects))))
+        self._wire.outcome = wire.Outcome_Wait(checked(wire.Wake(milliseconds(after), texts(signals), list(objects))))
         return self
 
     def failed(self, error: HandlerError) -> "Output":

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from datetime import timedelta
 
 from . import wire
-from ._checks import checked
+from ._checks import checked, texts
 from ._options import constant
 from .errors import milliseconds
 from .wire import ObjectRef, OnError
@@ -70,7 +70,7 @@ def request(
         bootstrap_dep,
         of,
         constant("on_error", on_error, "OnError.CATCH_ERROR"),
-        list(depends_on),
+        texts(depends_on),
         constant("ready_when", ready_when, "Readiness.HEALTHY"),
         once,
         milliseconds(timeout),

@@ -145,8 +145,8 @@ pub struct Settings {
     pub partition_grace_seconds: u64,
     /// The log format: `text` for people, or `json` for programs.
     pub log_format: LogFormat,
-    /// The log filter, for example `info,configurator=debug`. Defaults to `warn` for the text format, which already prints a line for each
-    /// run, and to `info` for JSON. See [the log](program.md#the-log).
+    /// The log filter, for example `info,configurator=debug`. Defaults to `warn,configurator::guest=info` for the text format, which already
+    /// prints a line for each run, and to `info` for JSON. See [the log](program.md#the-log).
     pub log: Option<String>,
     /// The endpoint that receives [traces](program.md#traces), for example `http://127.0.0.1:4318`.
     pub otlp_endpoint: Option<String>,
@@ -363,7 +363,7 @@ impl Settings {
     pub fn log_filter(&self) -> &str {
         match (&self.log, self.log_format) {
             (Some(filter), _) => filter,
-            (None, LogFormat::Text) => "warn",
+            (None, LogFormat::Text) => "warn,configurator::guest=info",
             (None, LogFormat::Json) => "info",
         }
     }

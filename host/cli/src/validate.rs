@@ -95,10 +95,7 @@ fn print_expansions(files: &[PathBuf]) -> anyhow::Result<ExitCode> {
     anyhow::ensure!(!manifests.is_empty(), "these files contain no Configurator");
     for Manifest { mut object, .. } in manifests {
         configurator_host::resource::short_form::expand(&mut object).map_err(anyhow::Error::msg)?;
-        outln!(
-            "---\n{}",
-            configurator_yaml::to_string(&object)?.trim_end_matches('\n')
-        );
+        out!("---\n{}", configurator_yaml::to_string(&object)?);
     }
     Ok(ExitCode::SUCCESS)
 }

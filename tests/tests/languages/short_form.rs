@@ -20,7 +20,7 @@ impl Operator {
         let body = body.replace('\n', "\n    ");
         let code = format!(
             "import logging, jinja2, yaml\n\
-             from configurator_sdk import HandlerError, Output\n\
+             from configurator_sdk import HandlerError, Output, desired_set\n\
              from configurator_sdk.cluster import desired, reconciler\n\
              from configurator_sdk.kubernetes import CONFIG_MAP, SECRET\n\
              def config_map(name, **data): return dict(apiVersion='v1', kind='ConfigMap', metadata=dict(name=name), data=data)\n\
@@ -130,12 +130,21 @@ fn rules_hold_only_in_the_namespace_of_the_object() -> Result<()> {
         roles.contains("secrets") && !roles.contains("SameAsObject"),
         "{roles}"
     );
-    assert_prints(
+    let expanded = outside
+        .program("validate")
+        .args("--expand configurator.yaml")
+        .succeeds()?;
+    assert!(
+        expanded.contains("SameAsObject") && !expanded.contains("manages"),
+        "{expanded}"
+    );
+    fs::write(outside.0.path().join("long.yaml"), &expanded)?;
+    assert_eq!(
         outside
             .program("validate")
-            .args("--expand configurator.yaml"),
-        true,
-        &["SameAsObject", "Orphan"],
+            .args("--expand long.yaml")
+            .succeeds()?,
+        expanded
     );
     Ok(())
 }
@@ -157,10 +166,10 @@ expect: {absent: [{apiVersion: v1, kind: ConfigMap, namespace: shopp, name: a}, 
         "status.phaze",
         "shopp never exists",
     ];
-    assert_prints(
-        Operator::python(MANAGES, GREETS)?.simulate(scenario)?,
-        false,
-        &parts,
+    let (passes, text) = printed(Operator::python(MANAGES, GREETS)?.simulate(scenario)?)?;
+    assert!(
+        !passes && parts.iter().all(|part| text.contains(part)) && !text.contains("lacks rules"),
+        "{text}"
     );
     let long = "chain: {phases: [{name: reconcile}]}, sets: {}, capabilities: {kubernetes: [\
         {apiGroups: [''], resources: [configmaps], namespaces: [SameAsObject], verbs: [apply, delete, get, watch]}]}";
@@ -201,7 +210,7 @@ fn python_logs_renders_and_takes_seconds() -> Result<()> {
     let (succeeds, text) = printed(
         operator
             .program("run")
-            .args("-f configurator.yaml --until-settled --log info"),
+            .args("-f configurator.yaml --until-settled"),
     )?;
     assert!(succeeds, "{text}");
     for (level, part) in [

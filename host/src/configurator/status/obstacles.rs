@@ -1,6 +1,7 @@
 //! What keeps a Configurator from working or its objects from being deleted, as its conditions describe it.
 
 use configurator_core::fault::FaultKind;
+use configurator_core::request::SinkName;
 
 use super::conditions::{DEGRADED, READY};
 use super::{MAX_LIST_SIZE, ObservedState, newest};
@@ -32,13 +33,18 @@ pub(super) fn to_readiness(state: &ObservedState) -> Option<(&'static str, Strin
     if let Some(error) = &state.report.watch_error
         && matches!(state.report.watch_status, Some(403..=405))
     {
-        return Some(("WatchFailed", error.clone()));
+        let advice = match state.report.watch_status {
+            Some(403) => "; `configurator rbac --separate -f FILE` prints the roles to apply",
+            _ => "",
+        };
+        return Some(("WatchFailed", format!("{error}{advice}")));
     }
     let Some(verdict @ PermissionVerdict::Refused { .. }) = &state.permitted else {
         return None;
     };
     // Capabilities may declare more than the handlers use.
     let is_needed = state.lacks_access
+        || state.report.parked.contains_key(&SinkName::Kubernetes)
         || state
             .report
             .failures

@@ -16,7 +16,7 @@ fn shorten(manifest: &mut Value) {
     spec.retain(|name, _| !matches!(&**name, "capabilities" | "sets"));
     spec.insert(
         "manages".into(),
-        json!([{"apiVersion": "v1", "kind": "ConfigMap"}]),
+        json!([{"apiVersion": "v1", "kind": "ConfigMap"}, {"apiVersion": "v1", "kind": "Secret"}]),
     );
 }
 
@@ -101,6 +101,31 @@ on_both!(
         assert_eq!(scene.secret("s").await?, generated);
         scene.delete_owner("web").await?;
         scene.until_value("k", None).await?;
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// The Secret keeps its first password, although the entry has a new one each time.
+    a_password_survives,
+    async |scene: Scene| {
+        let login = |password: &str| {
+            let object = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "login"}, "stringData": {"password": password}});
+            json!([{"name": "login", "object": object, "onExisting": "createOnly"}])
+        };
+        scene.configure(shorten).await?;
+        scene.owner("web", login("first")).await?;
+        scene.until_state("web", "Ready").await?;
+        let before = scene.object("v1", "Secret", "login").await?.unwrap();
+        for password in ["second", "third"] {
+            uninstall(&scene).await?;
+            scene.owner("web", login(password)).await?;
+            scene.configure(shorten).await?;
+            scene.until_state("web", "Ready").await?;
+            let after = scene.object("v1", "Secret", "login").await?.unwrap();
+            assert_eq!(after["data"], before["data"]);
+            assert!(after["metadata"]["annotations"]["configurator.dev/nonce"].is_string());
+        }
         scene.world.stop().await
     }
 );
