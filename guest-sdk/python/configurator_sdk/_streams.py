@@ -74,7 +74,7 @@ def _route_logging() -> None:
         fields = {} if record.name == "root" else {"logger": record.name}
         return log.line(level, plain.format(record), **fields)
 
-    logging.StreamHandler.emit = emit  # type: ignore[method-assign]
+    logging.StreamHandler.emit = emit  # type: ignore[assignment, method-assign]
     # The host decides which levels appear, and Python's default would hide `info` from it.
     if not logging.root.handlers and logging.root.level == logging.WARNING:
         logging.root.setLevel(logging.INFO)

@@ -122,7 +122,7 @@ fn a_mistake_in_the_text_names_its_line() -> Result<()> {
         "const a: number = 1;",
         "function f() { await 1; }",
         "}); (function () {",
-        "import yaml from 'yaml';",
+        "import zod from 'zod';",
         "export * from './other.js';",
         "import 'constructor';",
         "import 'configurator-sdk/absent';",
@@ -158,14 +158,14 @@ fn a_mistake_in_the_text_names_its_line() -> Result<()> {
         source.js:2: SyntaxError: Missing initializer in const declaration at column 8
         source.js:2: SyntaxError: Cannot use keyword 'await' outside an async function at column 16
         source.js:2: SyntaxError: Unexpected token at column 1
-        source.js:2: cannot import "yaml": source can import only configurator-sdk and its subpaths; use `configurator build` for other packages and files
-        source.js:2: cannot import "./other.js": source can import only configurator-sdk and its subpaths; use `configurator build` for other packages and files
-        source.js:2: cannot import "constructor": source can import only configurator-sdk and its subpaths; use `configurator build` for other packages and files
+        source.js:2: cannot import "zod": source can import only yaml, configurator-sdk and its subpaths; use `configurator build` for other packages and files
+        source.js:2: cannot import "./other.js": source can import only yaml, configurator-sdk and its subpaths; use `configurator build` for other packages and files
+        source.js:2: cannot import "constructor": source can import only yaml, configurator-sdk and its subpaths; use `configurator build` for other packages and files
         source.js:2: cannot import "configurator-sdk/absent": the SDK has no such subpath
         source.js:2: configurator-sdk/owners has no export "absent"; it has: isOwnedBy, reference
-        source.js:2: cannot import "node:fs": source can import only configurator-sdk and its subpaths; use `configurator build` for other packages and files
-        source.js:2: cannot import a computed name: source can import only configurator-sdk and its subpaths; use `configurator build` for other packages and files
-        source.js:2: write `import` instead of `require`: source can import only configurator-sdk and its subpaths; use `configurator build` for other packages and files
+        source.js:2: cannot import "node:fs": source can import only yaml, configurator-sdk and its subpaths; use `configurator build` for other packages and files
+        source.js:2: cannot import a computed name: source can import only yaml, configurator-sdk and its subpaths; use `configurator build` for other packages and files
+        source.js:2: write `import` instead of `require`: source can import only yaml, configurator-sdk and its subpaths; use `configurator build` for other packages and files
         source.js:2: source does not support `await using`; use `try` and `finally`, or `configurator build`
         source.js:4: TypeError: cannot read property 'a' of null
         source.js:2: SyntaxError: unexpected token: ','

@@ -131,8 +131,8 @@ fn mistakes_fail_the_load_with_their_file_and_line() {
         ("import sys\nsys.exit(3)", "a.py:2: SystemExit", "3"),
         ("raise OSError('\\ud800')", "a.py:1: OSError", "\\ud800"),
         ("def f(): f()\nf()", "a.py:1: RecursionError", "exceeded"),
-        ("\nimport yaml", "a.py:2: ModuleNotFoundError", build),
-        ("def f(x):\n if x: import yaml", "a.py:2: Module", build),
+        ("\nimport requests", "a.py:2: ModuleNotFoundError", build),
+        ("def f(x):\n if x: import requests", "a.py:2: Module", build),
         ("import unittest", "a.py:1: ModuleNotFoundError", build),
         ("import ssl", "a.py:1: ModuleNotFoundError", "'_ssl'"),
         ("import configurator_sdk.x", "a.py:1: Module", "_sdk.x'"),
@@ -181,7 +181,7 @@ import json, lib.early
 def found(input):
     from lib import late
     try:
-        import yaml
+        import requests
     except ImportError:
         return Output().output([late.X, json.loads('2')])
 @handler('dropped')

@@ -234,6 +234,7 @@ fn python_logs_renders_and_takes_seconds() -> Result<()> {
             "return Output().event('Done', 1)",
             "message must be str, not int",
         ),
+        ("desired_set(allow_empty='false')", "must be True or False"),
         ("cluster.get(CONFIG_MAP, 'shop', 7)", "must be str, not int"),
     ] {
         assert_prints(

@@ -321,8 +321,8 @@ fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
         ! node: not found; to build modules in JavaScript or TypeScript, install it and add it to PATH
         ! python3: not found; to build modules in Python or C, install it and add it to PATH
         ! kubectl: not found; to fetch recordings, install it and add it to PATH
-        ! interpreters: no module folder has javascript_interpreter.wasm; extract the whole archive of a release, or install Node.js and Python and run `cargo xtask guests interpreters` in a checkout
-        ! charts: no module folder has chart.wasm; extract the whole archive of a release, or install Go 1.26 and run `cargo xtask guests chart` in a checkout
+        ! interpreters: no module folder has javascript_interpreter.wasm; run `configurator build --builtin javascript`, which needs Node.js, or extract the whole archive of a release
+        ! charts: no module folder has chart.wasm; run `configurator build --builtin chart`, which needs Go 1.26, or extract the whole archive of a release
         ✓ cache: 0 compiled modules
         ✓ cluster: Kubernetes v1.33.0+configurator
         ✓ clock: within 10 s of the API server

@@ -110,7 +110,11 @@ fn host_accepts(stored: &Value) -> serde_json::Result<bool> {
     let flows = FlowSet::default();
     Ok(match text(stored, "/kind") {
         "Configurator" => {
-            let resource: resource::Configurator = resource::parse(stored)?;
+            let mut stored = stored.clone();
+            if resource::short_form::expand(&mut stored).is_err() {
+                return Ok(false);
+            }
+            let resource: resource::Configurator = resource::parse(&stored)?;
             // No mutant names a file that exists.
             let has_files = resource
                 .spec

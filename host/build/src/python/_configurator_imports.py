@@ -59,8 +59,11 @@ def _compile(*arguments: Any, **options: Any) -> Any:
     return marshal.loads(marshal.dumps(compile(*arguments, **options)))
 
 
-def archive(*, as_bytecode: bool = False) -> None:
-    """Keeps the sources that a call may import. Runs after all imports of the build. Bytecode imports faster, but slows the build."""
+def archive(*, as_bytecode: bool = False, unloaded: Iterable[str] = ()) -> None:
+    """Keeps the sources that a call may import. Runs after all imports of the build. Bytecode imports faster, but slows the build.
+
+    `unloaded` names further packages, which the build has not imported.
+    """
 
     def decode(compressed: bytes, file: str) -> Any:
         content = zlib.decompress(compressed)
@@ -69,6 +72,11 @@ def archive(*, as_bytecode: bool = False) -> None:
     stdlib = _sources([os.path.dirname(contextlib.__file__)], "", _OMITTED | _OMITTED_STDLIB)
     names = [name for name in sorted(sys.modules) if "." not in name and name not in sys.stdlib_module_names]
     packages = [list(_sources(getattr(sys.modules[name], "__path__", None) or (), f"{name}.", _OMITTED)) for name in names]
+    for name in unloaded:
+        spec = PathFinder.find_spec(name)
+        if spec is None or spec.origin is None:
+            raise ImportError(f"the package with the module {name} is not installed in the environment of componentize-py")
+        packages.append([(name, spec.origin), *_sources(spec.submodule_search_locations or (), f"{name}.", _OMITTED)])
     found, size = Archive(decode), 0
     # One huge package must not displace the others.
     for sources in [stdlib, *sorted(packages, key=len)]:

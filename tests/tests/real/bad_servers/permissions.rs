@@ -148,7 +148,7 @@ async fn a_denied_watch_starts_once_granted_and_status_permission_is_checked_aft
     let actual = cluster
         .until_condition("teller", "Ready", "False WatchFailed")
         .await?;
-    expect![[r#"False WatchFailed: pods is forbidden: User "system:serviceaccount:default:teller" cannot list resource "pods" in API group "" in the namespace "permissions-tales""#]].assert_eq(&actual);
+    expect![[r#"False WatchFailed: pods is forbidden: User "system:serviceaccount:default:teller" cannot list resource "pods" in API group "" in the namespace "permissions-tales"; `configurator rbac --separate -f FILE` prints the roles to apply"#]].assert_eq(&actual);
     let actual = cluster
         .until_condition("teller", "Permitted", "False")
         .await?;

@@ -89,6 +89,11 @@ async fn an_operator_in_each_language_is_edited_live_and_rolled_back() -> Result
     for (language, position) in [("javascript", ".js:4"), ("python", ".py:5")] {
         let operator = read(&example(language))?;
         apply(&operator);
+        until_prints(
+            &cluster,
+            "get objectsets --all-namespaces -o jsonpath={.items[*].status.state}",
+            "Ready",
+        );
         until_prints(&cluster, greeting, "hello, default");
 
         apply(&operator.replace("return desired", "return return"));

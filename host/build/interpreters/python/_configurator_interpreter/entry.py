@@ -23,7 +23,8 @@ _PRELOADED = (
     "graphlib", "gzip", "heapq", "html", "http", "ipaddress", "logging", "pathlib", "pprint", "secrets", "shlex", "statistics", "string",
     "struct", "textwrap", "tomllib", "unicodedata", "urllib.parse", "uuid", "xml.etree.ElementTree",
 )  # fmt: skip
-_PACKAGES = ("jinja2", "jinja2.ext", "jinja2.sandbox", "yaml")
+# These stay compressed until a program imports them, because loaded modules count toward the memory limit of every call.
+_PACKAGES = ("jinja2", "markupsafe", "yaml")
 
 
 class Program:
@@ -51,12 +52,12 @@ def _prepare() -> None:
     randomness.install()
     _configurator_stdlib.add_pbkdf2()
     sdk = [f"configurator_sdk.{module.name}" for module in pkgutil.iter_modules(configurator_sdk.__path__) if module.name[0] != "_"]
-    for name in (*_PRELOADED, *_PACKAGES, *sdk):
+    for name in (*_PRELOADED, *sdk):
         importlib.import_module(name)
     _configurator_stdlib.preload()
     if not zoneinfo.available_timezones():
         raise ImportError("the interpreter needs time zones: install tzdata in the environment of componentize-py")
-    _configurator_imports.archive(as_bytecode=True)
+    _configurator_imports.archive(as_bytecode=True, unloaded=_PACKAGES)
     loader.install()
     warm_up.run()
     # The preloaded modules have more objects than the SDK expects.
