@@ -76,7 +76,8 @@ def archive(*, as_bytecode: bool = False, unloaded: Iterable[str] = ()) -> None:
         spec = PathFinder.find_spec(name)
         if spec is None or spec.origin is None:
             raise ImportError(f"the package with the module {name} is not installed in the environment of componentize-py")
-        packages.append([(name, spec.origin), *_sources(spec.submodule_search_locations or (), f"{name}.", _OMITTED)])
+        # Jinja2 needs its module `tests`.
+        packages.append([(name, spec.origin), *_sources(spec.submodule_search_locations or (), f"{name}.", _OMITTED - {"tests"})])
     found, size = Archive(decode), 0
     # One huge package must not displace the others.
     for sources in [stdlib, *sorted(packages, key=len)]:
