@@ -167,7 +167,7 @@ async fn a_module_is_read_with_the_permissions_of_the_service_account() -> Resul
     check_ready(
         &world,
         "ModuleNotFound",
-        expect!["the ConfigMap team-a/code does not exist"],
+        expect!["the ConfigMap team-a/code does not exist; if kustomize generates it, set `options: {disableNameSuffixHash: true}` there"],
     )
     .await?;
 
