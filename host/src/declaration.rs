@@ -356,11 +356,12 @@ fn teardown(resource: &resource::Configurator) -> Option<SetTeardown> {
     let keeps_members = match resource.spec.deletion.sets {
         SetsDeletionSpec::Block => return None,
         SetsDeletionSpec::Delete => false,
-        SetsDeletionSpec::Orphan => true,
+        SetsDeletionSpec::Orphan | SetsDeletionSpec::Keep => true,
     };
     Some(SetTeardown {
         started_at: Timestamp::from_millis(since.0.as_millisecond()),
         keeps_members,
+        awaits_successor: resource.spec.deletion.sets == SetsDeletionSpec::Keep,
     })
 }
 

@@ -416,6 +416,8 @@ fn allocate_service(server: &Inner, service: &mut Value, old: Option<&Value>) ->
     let old_ports = old
         .and_then(|old| old.pointer("/spec/ports"))
         .and_then(Value::as_array);
+    let was_exposed =
+        old.is_some_and(|old| matches!(&*text(old, "/spec/type"), "NodePort" | "LoadBalancer"));
     let mut taken = Vec::new();
     for port in spec
         .get_mut("ports")
@@ -443,7 +445,7 @@ fn allocate_service(server: &Inner, service: &mut Value, old: Option<&Value>) ->
             };
             taken.push(number);
             object::set_field(port, "nodePort", Some(json!(number)));
-        } else if !needs_node_ports && kind == "ClusterIP" {
+        } else if kind == "ClusterIP" && was_exposed {
             // As in a cluster, changing the type to `ClusterIP` releases the node port.
             object::set_field(port, "nodePort", None);
         }

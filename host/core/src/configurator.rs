@@ -118,6 +118,13 @@ pub struct Watch {
 }
 
 impl Watch {
+    /// Returns whether the watched objects are Namespaces.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_of_namespaces(&self) -> bool {
+        self.group.is_empty() && self.kind == "Namespace"
+    }
+
     /// Returns whether this namespace is excluded.
     #[must_use]
     pub fn excludes(&self, namespace: &str) -> bool {
@@ -202,12 +209,15 @@ pub struct SetOptions {
 }
 
 /// The termination of the sets of a Configurator that is being deleted.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct SetTeardown {
     /// The time when the Configurator's deletion started.
     pub started_at: Timestamp,
     /// True if the members remain and only lose the [marks](crate::desired::marks) of their sets. Otherwise the host deletes them.
     pub keeps_members: bool,
+    /// True if a later Configurator with the same name continues with the members that remain.
+    #[doc(hidden)]
+    pub awaits_successor: bool,
 }
 
 /// One stage of the chain.
@@ -279,7 +289,7 @@ impl Configurator {
     #[doc(hidden)]
     #[must_use]
     pub fn has_namespace_sets(&self) -> bool {
-        self.sets.is_some() && self.watch.group.is_empty() && self.watch.kind == "Namespace"
+        self.sets.is_some() && self.watch.is_of_namespaces()
     }
 
     /// Returns [`SetOptions::rerun_on_member_change`], or `false` without sets.

@@ -25,7 +25,7 @@ pub struct DeletionSpec {
     #[schemars(regex(pattern = crate::duration::PATTERN))]
     pub timeout: Duration,
     /// The action to take on the desired sets when you delete the Configurator itself. A desired set consists of the members (objects, keys
-    /// and secrets) that the host maintains for one watched object, its owner. Defaults to `Block`, and to `Orphan` in the short form.
+    /// and secrets) that the host maintains for one watched object, its owner. Defaults to `Block`, and to `Keep` in the short form.
     #[serde(default)]
     pub sets: SetsDeletionSpec,
 }
@@ -39,8 +39,11 @@ pub enum SetsDeletionSpec {
     /// The host deletes the members of each set in reverse order, as if you had deleted the set's owner. The owners remain.
     Delete,
     /// The host keeps the members, and removes the marks that tie them to the set, such as labels and annotations. It deletes the
-    /// ObjectSets that list the members. A new Configurator with the same name takes the members back.
+    /// ObjectSets that list the members.
     Orphan,
+    /// Like `Orphan`, but a new Configurator with the same name continues with the members. It repairs them, and prunes those that its
+    /// handler no longer returns.
+    Keep,
 }
 
 /// The method that the host uses to detect deletions.

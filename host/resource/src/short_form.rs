@@ -149,7 +149,7 @@ fn add_defaults(spec: &mut Map<String, Value>, watched: &str) {
         fill_below(spec, "deletion", "by", json!("Finalizer"));
     }
     if has(spec, "sets") {
-        fill_below(spec, "deletion", "sets", json!("Orphan"));
+        fill_below(spec, "deletion", "sets", json!("Keep"));
     }
     for endpoint in objects_in(spec.get_mut("endpoints")) {
         fill(endpoint, "idempotencyKeys", json!("Ignored"));

@@ -21,7 +21,7 @@ type Streaks = BTreeMap<(String, String), (Instant, u64)>;
 /// Counts the failures that faults without `times` cause while the scenario waits for the host.
 pub(super) struct EndlessFaults {
     /// `None` if the scenario sets its own limit.
-    patience: Option<Patience>,
+    patience: Option<Mutex<Patience>>,
     /// `None` while a step executes.
     streaks: Mutex<Option<Streaks>>,
     found: SetOnce<String>,
@@ -56,13 +56,18 @@ impl Patience {
 }
 
 impl EndlessFaults {
-    pub(super) fn new<'a>(manifests: impl Iterator<Item = &'a Value>, has_limit: bool) -> Self {
-        let mut patience = Patience::default();
-        manifests.for_each(|manifest| patience.learn(manifest));
+    pub(super) fn new(has_limit: bool) -> Self {
         Self {
-            patience: (!has_limit).then_some(patience),
+            patience: (!has_limit).then(Mutex::default),
             streaks: Mutex::default(),
             found: SetOnce::new(),
+        }
+    }
+
+    /// Notes the timeouts and retries of an object that the scenario applies.
+    pub(super) fn learn(&self, object: &Value) {
+        if let Some(patience) = &self.patience {
+            patience.lock().learn(object);
         }
     }
 
@@ -80,6 +85,7 @@ impl EndlessFaults {
         let (start, count) = streaks.entry(key).or_insert((Instant::now(), 0));
         *count += 1;
         let is_endless = self.patience.as_ref().is_some_and(|patience| {
+            let patience = patience.lock();
             *count > FAILURES.saturating_add(patience.retries)
                 && start.elapsed() > patience.time.saturating_mul(2)
         });

@@ -275,11 +275,7 @@ impl<'a> World<'a> {
             .map(resource::read)
             .collect::<Result<_, _>>()?;
         let modules = PreparedModules::fetch(scenario, &configurators, &declared.file).await?;
-        let timed = manifests
-            .iter()
-            .chain(&declared.others)
-            .chain(&scenario.objects);
-        let endless = EndlessFaults::new(timed, scenario.has_limit());
+        let endless = EndlessFaults::new(scenario.has_limit());
         Ok(Self {
             is_short: manifests.iter().any(resource::short_form::is_short),
             ignored: Mutex::default(),

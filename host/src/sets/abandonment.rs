@@ -55,6 +55,12 @@ impl<'a> Abandonment<'a> {
     /// the members are unknown and keep their marks.
     pub(super) async fn abandon(&self, member: &RunMember, reason: &str) -> Result<(), Fault> {
         let owner = inventory_owner(self.run, member);
+        let teardown = self.run.configurator().teardown();
+        let awaits_successor = teardown.is_some_and(|teardown| teardown.awaits_successor)
+            && reason_of(&member.object.to_value()).is_none();
+        if !awaits_successor {
+            self.storage.forget_kept(&owner).await?;
+        }
         let TakenSet { live, inbox, .. } = self.sets.take(&member.key, &member.uid);
         let loaded = match live {
             Some(cached) => Ok(cached),
@@ -71,6 +77,9 @@ impl<'a> Abandonment<'a> {
                 return Ok(());
             }
             Ok(mut set) => {
+                if awaits_successor {
+                    self.storage.keep(&set).await?;
+                }
                 set.members.retain_all();
                 set.retry_unserved_kinds();
                 let goal = Goal::Empty(TerminationPolicy::Delete, None);

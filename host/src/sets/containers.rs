@@ -36,7 +36,7 @@ use crate::objects::{self, text};
 use crate::resource::object_set::{ObjectSet, OnDeleteSpec};
 use crate::shards::Permit;
 
-const PREFIX: &str = "retained/";
+pub(super) const PREFIX: &str = "retained/";
 
 /// The interval at which the host checks a container on hold, because no watch shows its contents.
 const CHECK_INTERVAL: Duration = Duration::from_secs(20);
@@ -50,19 +50,14 @@ pub(crate) fn retained_prefix(namespace: &str) -> String {
     format!("{PREFIX}{namespace}/")
 }
 
-fn record_of(key: &MemberKey) -> String {
+/// Returns the config store key that remembers a retained member.
+pub(super) fn record_of(key: &MemberKey) -> String {
     let (group, kind) = key.group_kind();
     format!(
         "{}{group}/{kind}/{}",
         retained_prefix(key.partition().unwrap_or(key.namespace())),
         key.name()
     )
-}
-
-/// Returns the key of the note on a released key or secret. No API group starts with `_`.
-fn note_of(key: &MemberKey) -> String {
-    let prefix = retained_prefix(key.partition().unwrap_or_default());
-    format!("{prefix}_released/{}/{}", key.group_kind().1, key.name())
 }
 
 /// The fate of a set's members in the current attempt.
@@ -111,27 +106,13 @@ impl MemberActions<'_> {
     /// Remembers a member that the host is about to release.
     pub(super) async fn record_retained(self, key: &MemberKey) -> Result<(), Fault> {
         let value = serde_json::to_string(key).map_err(|error| invalid(error.to_string()))?;
-        let mut writes = vec![Write::Put(record_of(key), value)];
-        // An object carries its note itself.
-        if key.partition().is_some()
-            && let Some(note) = (MemberRequests { run: self.run }).release_note("")
-        {
-            writes.push(Write::Put(note_of(key), note));
-        }
-        let fences = Permit::fences_of(self.permit);
-        self.stores.config.write(writes, fences).await
-    }
-
-    /// Returns the [note](configurator_core::desired::released) on a released key or secret.
-    pub(super) async fn read_release_note(self, key: &MemberKey) -> Result<Option<String>, Fault> {
-        self.stores.config.get(&note_of(key)).await
-    }
-
-    /// Forgets the release of a key or a secret that belongs to a set again.
-    pub(super) async fn forget_release(self, key: &MemberKey) -> Result<(), Fault> {
-        let writes = vec![Write::Delete(note_of(key)), Write::Delete(record_of(key))];
-        let fences = Permit::fences_of(self.permit);
-        self.stores.config.write(writes, fences).await
+        self.stores
+            .config
+            .write(
+                vec![Write::Put(record_of(key), value)],
+                Permit::fences_of(self.permit),
+            )
+            .await
     }
 
     /// Returns the outcome that takes the place of a container's deletion, or `None` if the host may delete it.

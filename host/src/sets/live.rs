@@ -13,7 +13,7 @@ use configurator_core::desired::released::Releaser;
 use configurator_core::desired::{Content, DesiredEntry, owner_ties};
 use configurator_core::document::Document;
 use configurator_core::field;
-use configurator_core::graph::entry::{OnExisting, OnImmutable};
+use configurator_core::graph::entry::OnImmutable;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::members::Members;
 use configurator_core::graph::observation::{
@@ -31,6 +31,7 @@ use super::digests::Digests;
 use super::expectations::readiness_of;
 use super::idle::CompletedInputs;
 use super::inventory::StoredInventory;
+use super::inventory::kept::is_unmarked;
 use super::kinds::ServedKind;
 use super::snapshot::{MemberSnapshot, ReadSource, content_hash, is_known};
 use super::status::Revisions;
@@ -375,11 +376,14 @@ impl LiveSet {
             configurator: &self.stored.configurator_name,
             owner: &self.stored.owner.uid,
         };
-        // Taking back a key or a secret writes its value, which `create-only` forbids.
-        let is_released = desired.is_some_and(|(entry, _)| {
-            key.partition().is_none() || entry.on_existing != OnExisting::CreateOnly
-        }) && releaser.has_released(object)
-            && self.id.owner_for(object, releaser.owner) == MemberOwner::Unowned;
+        let has_note = match key.partition() {
+            None => releaser.has_released(object),
+            Some(_) => {
+                (self.members.get(key)).is_some_and(|known| is_unmarked(known.member.as_ref()))
+            }
+        };
+        let is_released =
+            has_note && self.id.owner_for(object, releaser.owner) == MemberOwner::Unowned;
         let rollout = self.rollout(key, object);
         let has_new_standing = self.members.change_standing(key, |standing| {
             (standing.rollout, standing.needs_repair) = (rollout, needs_repair);

@@ -213,10 +213,10 @@ impl<'a> MemberRequests<'a> {
         })
     }
 
-    /// Returns the note for the member with this uid, if the set releases it because the Configurator is being deleted.
-    pub(super) fn release_note(self, uid: &str) -> Option<String> {
+    /// Returns the note for the member with this uid, if the set keeps it for the Configurator's successor.
+    fn release_note(self, uid: &str) -> Option<String> {
         let teardown = self.run.configurator().teardown();
-        teardown.filter(|teardown| teardown.keeps_members)?;
+        teardown.filter(|teardown| teardown.awaits_successor)?;
         Some(self.releaser()?.note(uid))
     }
 

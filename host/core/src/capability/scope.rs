@@ -59,9 +59,9 @@ impl Configurator {
     #[doc(hidden)]
     #[must_use]
     pub fn scope_of<'a>(&self, object: &'a ObjectRef) -> &'a str {
-        match (&*self.watch.group, &*self.watch.kind) {
-            ("", "Namespace") => &object.name,
-            _ => &object.namespace,
+        match self.watch.is_of_namespaces() {
+            true => &object.name,
+            false => &object.namespace,
         }
     }
 

@@ -20,7 +20,7 @@ pub struct Releaser<'a> {
 }
 
 impl Releaser<'_> {
-    /// Returns the note for the member with this uid, so a copy of the member does not count. Keys and secrets have an empty uid.
+    /// Returns the note for the member with this uid, so a copy of the member does not count.
     #[must_use]
     pub fn note(self, member: &str) -> String {
         let manager = field_manager::of_requests(self.configurator);

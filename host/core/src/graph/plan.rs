@@ -169,7 +169,10 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
         let (member, observation) = (known.member.as_ref(), &known.observation);
         let standing = members.standing(&entry.key);
         let on_existing = match standing {
-            Some(standing) if standing.is_released => OnExisting::Adopt,
+            // The inventory itself vouches for a released key or secret.
+            Some(standing) if standing.is_released && entry.key.partition().is_none() => {
+                OnExisting::Adopt
+            }
             _ => entry.on_existing,
         };
         update_inventory(

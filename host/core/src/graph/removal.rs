@@ -103,7 +103,18 @@ impl<'a> Removal<'a> {
                         by: blocker.clone(),
                     }
                 }
-                _ => self.step((key, member, observation), retains, actions, budget, wake),
+                _ => {
+                    let is_released = all
+                        .standing(key)
+                        .is_some_and(|standing| standing.is_released);
+                    self.step(
+                        (key, member, observation),
+                        (retains, is_released),
+                        actions,
+                        budget,
+                        wake,
+                    )
+                }
             };
             states.push(((*key).clone(), state));
         }
@@ -131,7 +142,7 @@ impl<'a> Removal<'a> {
     fn step(
         &self,
         (key, member, observation): (&MemberKey, &Member, &Observation),
-        retains: bool,
+        (retains, is_released): (bool, bool),
         actions: &mut Vec<Action>,
         budget: &mut Budget,
         wake: &mut Wake,
@@ -148,6 +159,10 @@ impl<'a> Removal<'a> {
                 return RemovalState::Busy;
             }
             Presence::Present(present) if present.carries_nonce_of(member) => present,
+            // A released member has no marks, so it needs no second release, and no watch would show its end.
+            Presence::Present(present) if is_released && !retains && !present.is_terminating => {
+                present
+            }
             // An unrelated object may have taken the name by now.
             Presence::NoKind | Presence::Absent | Presence::Present(_) => {
                 actions.push(Action::Forget(key.clone()));
@@ -168,7 +183,7 @@ impl<'a> Removal<'a> {
             return RemovalState::Waiting(format!(
                 "{key} is being deleted; its finalizers are not complete"
             ));
-        } else if self.marks_before_deleting && !present.is_marked_for_pruning {
+        } else if self.marks_before_deleting && !is_released && !present.is_marked_for_pruning {
             budget.spend(actions, || Action::Mark(key.clone(), uid()));
         } else {
             budget.spend(actions, || Action::Delete(key.clone(), uid()));

@@ -1,7 +1,8 @@
 //! Finds the reads of a straight-line handler whose result can go stale.
 
-use super::{Chain, Run};
+use super::{Chain, Run, RunMember};
 use crate::handler::HandlerOutput;
+use crate::related::Relation;
 use crate::request::{KubernetesRequest, Operation};
 
 impl Run {
@@ -19,12 +20,21 @@ impl Run {
             return None;
         }
         let is_followed = |read: &KubernetesRequest| {
-            let is_own = self.members.iter().any(|member| {
-                (&read.group, &read.kind, &read.name)
-                    == (&watch.group, &watch.kind, &member.key.name)
-            });
-            let mut related = watch.related.iter();
-            is_own || related.any(|kind| (&kind.group, &kind.kind) == (&read.group, &read.kind))
+            let is_of_kind = |group: &str, kind: &str| read.group == group && read.kind == kind;
+            self.members.iter().any(|RunMember { key, .. }| {
+                let is_near = [&key.namespace, &read.namespace]
+                    .into_iter()
+                    .any(String::is_empty)
+                    || key.namespace == read.namespace;
+                let has_name = is_near && read.name == key.name;
+                let mut related =
+                    (watch.related.iter()).filter(|kind| is_of_kind(&kind.group, &kind.kind));
+                is_of_kind(&watch.group, &watch.kind) && has_name
+                    || related.any(|kind| match kind.relation {
+                        Relation::SameName => has_name,
+                        Relation::Owned | Relation::Adoptable | Relation::Any => is_near,
+                    })
+            })
         };
         output.reads.iter().find_map(|read| match &read.operation {
             Operation::Kubernetes(read)

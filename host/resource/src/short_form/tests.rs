@@ -31,7 +31,7 @@ fn the_short_form_has_the_safe_defaults() {
             "chain": {"phases": [{"name": "reconcile"}]},
             "sets": {},
             "cache": {"reads": true, "dependencies": true},
-            "deletion": {"by": "Finalizer", "sets": "Orphan"},
+            "deletion": {"by": "Finalizer", "sets": "Keep"},
             "endpoints": [{"name": "dns", "idempotencyKeys": "Ignored"}],
             "capabilities": {"kubernetes": [
                 {"apiGroups": ["networking.k8s.io"], "resources": ["ingresses"], "namespaces": ["SameAsObject"], "verbs": ["apply", "delete", "get", "list", "watch"]},
@@ -125,7 +125,7 @@ fn a_mistake_grants_nothing_and_keeps_the_defaults() {
         Err("spec.manages[0]: missing field `apiVersion`".to_owned())
     );
     assert_eq!(spec["capabilities"]["kubernetes"], json!([]));
-    assert_eq!(spec["deletion"]["sets"], "Orphan");
+    assert_eq!(spec["deletion"]["sets"], "Keep");
     let (_, result) = expanded(
         "Service",
         json!({"module": {"python": "a", "javascript": "b"}}),

@@ -151,6 +151,7 @@ impl World<'_> {
     pub(super) async fn apply(&self, object: &Value) -> Result<(), BoxError> {
         let mut object = object.clone();
         self.resolve(&mut object).await?;
+        self.faults.endless.learn(&object);
         if resource::is_configurator(&object)
             && let Ok(configurator) = resource::read(object.clone())
         {

@@ -318,9 +318,7 @@ pub(super) fn check_watch(
         );
         return Err(Refusal::new("WatchNotAllowed", message));
     }
-    if !watched.is_namespaced
-        && (&*watch.group, &*watch.kind) != ("", "Namespace")
-        && configurator.capabilities.has_scope()
+    if !watched.is_namespaced && !watch.is_of_namespaces() && configurator.capabilities.has_scope()
     {
         let message = format!(
             "spec.watch: objects of the kind {} have no namespace, so no rule can hold in theirs; list `namespaces` in each rule",

@@ -279,7 +279,9 @@ impl Reconciler {
                 "it stays until their owners are deleted, or spec.deletion.sets is Delete or Orphan"
             }
             SetsDeletionSpec::Delete => "it stays until their members are deleted",
-            SetsDeletionSpec::Orphan => "it stays until the host has released their members",
+            SetsDeletionSpec::Orphan | SetsDeletionSpec::Keep => {
+                "it stays until the host has released their members"
+            }
         };
         let message = format!(
             "the Configurator is being deleted and still has sets, such as the set of {owner}: {condition}"

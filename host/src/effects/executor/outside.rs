@@ -138,10 +138,7 @@ impl Executor {
             return;
         };
         let configurator = sending.run.configurator();
-        let namespace = match (&*configurator.watch.group, &*configurator.watch.kind) {
-            ("", "Namespace") => &member.key.name,
-            _ => &member.key.namespace,
-        };
+        let namespace = configurator.scope_of(&member.key);
         let Some((secret, uid)) = endpoints.vanished_secret(operation, scope, namespace).await
         else {
             return;

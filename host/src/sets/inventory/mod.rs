@@ -12,6 +12,7 @@
 //! before it creates another page. It deletes the first page last.
 
 mod completions;
+pub(super) mod kept;
 mod member;
 mod page;
 mod pages;
@@ -76,6 +77,7 @@ pub(crate) struct InventoryStore {
     configurator: SetConfigurator,
     pub(super) origins: Arc<Origins>,
     prefix: String,
+    kept: kept::KeptSets,
     /// `None` without `spec.cache.reads`.
     prefetch: Mutex<Option<Arc<prefetch::Prefetch>>>,
 }
@@ -146,6 +148,7 @@ impl InventoryStore {
                 uid: uid.clone(),
             },
             origins,
+            kept: kept::KeptSets::new(name),
             prefetch: Mutex::default(),
             prefix: format!("{PREFIX}{}/", segment_of(name)),
         }

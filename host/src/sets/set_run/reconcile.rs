@@ -189,6 +189,9 @@ impl SetRun<'_> {
                 self.storage.save(&mut set).await?;
             }
         }
+        if !set.stored.exists() {
+            Box::pin(self.storage.take_back(&mut set, policy)).await?;
+        }
         let Some(desired) = &set.desired else {
             return Err(unsupported("the set has no entries"));
         };

@@ -58,17 +58,10 @@ impl MemberActions<'_> {
                 Ok(None)
             }
             PreparedStep::Update {
-                entry,
-                is_drift,
-                is_adopted,
-                ..
+                entry, is_drift, ..
             } => {
-                let updating = self.update(&prepared.key, entry, *is_drift, &mut stored);
-                let outcome = updating.await;
-                if *is_adopted && outcome.is_ok() {
-                    self.forget_release(&prepared.key).await?;
-                }
-                outcome
+                self.update(&prepared.key, entry, *is_drift, &mut stored)
+                    .await
             }
             PreparedStep::Delete {
                 is_marked_for_pruning,
@@ -132,12 +125,7 @@ impl MemberActions<'_> {
             // Another writer created the secret after this host wrote the mark, but before this host could create the secret.
             self.put_mark(&mut stored, None).await?;
         }
-        let mut object = self.stores.object(key, &stored, value).await?;
-        if let (Some(object), None) = (&mut object, stored.get())
-            && let Some(note) = self.read_release_note(key).await?
-        {
-            configurator_core::desired::released::add(object, &note);
-        }
+        let object = self.stores.object(key, &stored, value).await?;
         Ok(ActionOutcome::Observed(
             object.map(Box::new),
             ReadSource::Read,

@@ -87,20 +87,71 @@ on_both!(
 );
 
 on_both!(
-    /// A generated secret keeps its value.
+    /// A generated secret keeps its value, and a key that has lost its entry goes.
     keys_and_secrets_return_too,
     async |scene: Scene| {
         scene.with_stores().await?;
-        scene.owner("web", json!([key(&scene, "k", "1"), secret(&scene, "s")])).await?;
+        let stay = [key(&scene, "k", "1"), secret(&scene, "s")];
+        scene.owner("web", json!([stay[0], stay[1], key(&scene, "old", "1")])).await?;
         scene.until_state("web", "Ready").await?;
         let generated = scene.secret("s").await?;
-        set_deletion_policy(&scene, "Orphan").await?;
+        set_deletion_policy(&scene, "Keep").await?;
         uninstall(&scene).await?;
+        scene.owner("web", json!(stay)).await?;
         scene.with_stores().await?;
         scene.until_state("web", "Ready").await?;
+        scene.until_value("old", None).await?;
         assert_eq!(scene.secret("s").await?, generated);
         scene.delete_owner("web").await?;
         scene.until_value("k", None).await?;
+        assert_eq!(scene.world.config.scan(&format!("retained/_kept/{}/", scene.name)).await?, []);
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// Only a member that is retained, or whose note someone has removed, outlives its entry. An empty set prunes too.
+    a_successor_prunes,
+    async |scene: Scene| {
+        let mut retained = entry("retained", "1");
+        retained["onDelete"] = json!("retain");
+        scene.configure(shorten).await?;
+        scene.owner("web", json!([entry("a", "1"), entry("revoked", "1"), entry("taken", "1"), retained])).await?;
+        scene.owner("db", json!([entry("last", "1")])).await?;
+        for owner in ["web", "db"] {
+            scene.until_state(owner, "Ready").await?;
+        }
+        uninstall(&scene).await?;
+        scene.annotate("taken", NOTE, None).await?;
+        scene.owner("web", json!([entry("a", "1")])).await?;
+        scene.owner_of_set("db", json!({"entries": [], "allowEmpty": true})).await?;
+        scene.configure(shorten).await?;
+        scene.until_state("web", "Ready").await?;
+        assert_eq!(scene.config_map("revoked").await?, None);
+        scene.until_gone("last").await?;
+        scene.delete_owner("web").await?;
+        scene.until_gone("a").await?;
+        for name in ["taken", "retained"] {
+            assert_eq!(scene.config_map(name).await?.unwrap()["data"]["text"], "1");
+        }
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// `Orphan` gives the members up for good.
+    orphans_stay_orphans,
+    async |scene: Scene| {
+        scene.owner("web", json!([entry("a", "1"), entry("dropped", "1")])).await?;
+        scene.until_state("web", "Ready").await?;
+        set_deletion_policy(&scene, "Orphan").await?;
+        uninstall(&scene).await?;
+        scene.owner("web", json!([entry("b", "1")])).await?;
+        scene.configure(shorten).await?;
+        scene.until_state("web", "Ready").await?;
+        assert_eq!(scene.config_map("dropped").await?.unwrap()["metadata"]["annotations"].get(NOTE), None);
+        scene.owner("web", json!([entry("a", "1")])).await?;
+        scene.until_reason("web", "exists and belongs to no set").await?;
         scene.world.stop().await
     }
 );
