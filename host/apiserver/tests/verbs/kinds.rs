@@ -73,6 +73,16 @@ async fn services_get_addresses_and_ports() {
     let refusal = api.post(services, taken).await.refused(422);
     let expected = format!("spec.ports[1].nodePort: Invalid value: {port}: provided port");
     assert!(refusal.contains(&expected), "{refusal}");
+    // Only a change of the type drops a node port.
+    let internal = |name| {
+        let mut internal = service(name, "ClusterIP");
+        internal["spec"]["ports"][0]["nodePort"] = json!(port);
+        internal
+    };
+    let changed = api.put(&format!("{services}/c"), internal("c")).await.ok();
+    assert_eq!(changed["spec"]["ports"][0].get("nodePort"), None);
+    let refusal = api.post(services, internal("e")).await.refused(422);
+    assert!(refusal.contains("nodePort: Forbidden"), "{refusal}");
 }
 
 #[tokio::test]

@@ -231,3 +231,30 @@ fn a_sample_in_a_round_counts_once_and_fails_nothing() {
         [false, true]
     );
 }
+
+#[test]
+fn a_related_kind_follows_only_the_objects_of_its_relation() {
+    use crate::related::{RelatedKind, Relation};
+    for (relation, namespace, name, is_followed) in [
+        (Relation::SameName, "ns", "a", true),
+        (Relation::SameName, "ns", "other", false),
+        (Relation::Any, "ns", "other", true),
+        (Relation::Any, "far", "other", false),
+    ] {
+        let mut configurator = configurator();
+        configurator.watch.related.push(RelatedKind {
+            group: String::new(),
+            version: "v1".into(),
+            kind: "ConfigMap".into(),
+            label_selector: String::new(),
+            relation,
+            interval: Duration::ZERO,
+        });
+        let mut request = read(name);
+        if let Operation::Kubernetes(get) = &mut request.operation {
+            get.namespace = namespace.into();
+        }
+        let warning = harness(configurator, []).run.unfollowed_read(&suspension(request));
+        assert_eq!(warning.is_none(), is_followed, "{relation:?} {namespace}/{name}");
+    }
+}
