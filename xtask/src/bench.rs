@@ -15,7 +15,8 @@ use crate::{cache, cargo, chainsaw, controlplane, guests, kopf, kubectl, languag
 
 const GRAPH_PARTS: [&str; 5] = ["plan", "embedded", "real", "operator", "memory"];
 const AUTHORING_PARTS: [&str; 4] = ["typescript", "python", "go", "source"];
-const PEER_PARTS: [&str; 6] = [
+const PEER_PARTS: [&str; 7] = [
+    "set",
     "template",
     "five-reads",
     "twenty",
@@ -112,7 +113,7 @@ enum Benchmark {
 
 #[derive(clap::Args)]
 struct Peers {
-    /// Parts to measure: four workloads, a webhook, and the allocations of a run.
+    /// Parts to measure: five workloads, a webhook, and the allocations of a run.
     #[arg(value_parser = PEER_PARTS, default_values = PEER_PARTS)]
     parts: Vec<String>,
     /// Frameworks to measure, separated by commas. `configurator` is the host with two phases in Rust. A language is the host with a
@@ -131,7 +132,7 @@ struct Peers {
     /// Skip the restart and the latency in each round.
     #[arg(long)]
     converge_only: bool,
-    /// Run the handlers of the four workloads with `instancePolicy: Reuse`.
+    /// Run the handlers of the workloads with `instancePolicy: Reuse`.
     #[arg(long)]
     reuse: bool,
     /// Measure this build of the program. `--profile` then applies only to the benchmark, which contains the peer kube-rs and the host of
@@ -163,7 +164,7 @@ impl Peers {
             if self
                 .parts
                 .iter()
-                .any(|part| part == "template" || part == "five-reads")
+                .any(|part| matches!(&**part, "set" | "template" | "five-reads"))
             {
                 self.build_handlers()?;
             }

@@ -43,7 +43,7 @@ pub struct ObjectSetSpec {
     /// The policy that determines what the deletion of the owner does to the members. The value is a policy name, or a JSONPath into the
     /// owner that starts with `$` or `.`.
     pub termination_policy: String,
-    /// The version of the set. It increases when the entries change.
+    /// The version of the set. It increases when a member comes or goes, or its entry gets another name, wave or `onDelete`.
     pub version: u64,
     /// The number of pages in the inventory. The host splits a large inventory across several ObjectSets, called pages. Their names are
     /// `<name>`, `<name>-1`, and so on. Only the first page records the number. On the other pages, this field is 0.

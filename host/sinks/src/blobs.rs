@@ -15,6 +15,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use configurator_cluster::reserved_secrets::{NAME_PREFIX, TYPE};
 use configurator_core::digest::digest_of;
 use configurator_core::fault::{Fault, FaultKind};
+use futures::TryStreamExt as _;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::api::ObjectMeta;
@@ -170,17 +171,29 @@ impl Blobs {
 
     /// Returns the blobs whose ids start with `prefix`.
     pub(crate) async fn read_all(&self, prefix: &str) -> Result<Vec<Blob>, Fault> {
-        let mut blobs = Vec::new();
-        for secret in self.requests.list(&self.selector(prefix)).await? {
-            let head = Head::new(secret.metadata.clone());
-            if self.is_below(&head, prefix) {
-                match self.assemble(head.id(), secret).await? {
-                    Some(blob) => blobs.push(blob),
-                    None => blobs.extend(self.read(head.id()).await?),
+        self.map_all(prefix, Ok).await
+    }
+
+    /// Converts each blob whose id starts with `prefix`. Holds only one page of Secrets at a time.
+    pub(crate) async fn map_all<T>(
+        &self,
+        prefix: &str,
+        convert: impl Fn(Blob) -> Result<T, Fault>,
+    ) -> Result<Vec<T>, Fault> {
+        let (mut all, mut pages) = (Vec::new(), self.requests.pages(&self.selector(prefix)));
+        while let Some(page) = pages.try_next().await? {
+            for secret in page {
+                let head = Head::new(secret.metadata.clone());
+                if self.is_below(&head, prefix) {
+                    let blob = match self.assemble(head.id(), secret).await? {
+                        None => self.read(head.id()).await?,
+                        whole => whole,
+                    };
+                    all.extend(blob.map(&convert).transpose()?);
                 }
             }
         }
-        Ok(blobs)
+        Ok(all)
     }
 
     fn selector(&self, prefix: &str) -> String {

@@ -3,6 +3,8 @@
 mod conditions;
 mod conflicts;
 
+use std::borrow::Cow;
+
 use configurator_core::configurator::Configurator;
 use configurator_core::desired::managed_fields;
 use configurator_core::fault::{Fault, FaultKind};
@@ -97,7 +99,7 @@ impl RunContext {
             && let Some(fields) = update.fields.take()
         {
             return self
-                .apply_status(configurator, member, fields, cached)
+                .apply_status(configurator, member, fields, cached, None)
                 .await;
         }
         if let Some(cached) = cached {
@@ -107,10 +109,19 @@ impl RunContext {
                     return Ok(Some(cached));
                 }
                 // Fields from an outdated object must not overwrite newer ones.
-                Some(_) if update.keeps_fields => {}
+                Some(status) if update.keeps_fields => {
+                    let version = Some(objects::text(&cached, "/metadata/resourceVersion"));
+                    match self
+                        .apply_status(configurator, member, status, None, version)
+                        .await
+                    {
+                        Err(fault) if fault.status == Some(409) => {}
+                        written => return written,
+                    }
+                }
                 Some(status) => {
                     return self
-                        .apply_status(configurator, member, status, Some(cached))
+                        .apply_status(configurator, member, status, Some(cached), None)
                         .await;
                 }
             }
@@ -121,7 +132,10 @@ impl RunContext {
         let live = json!(live);
         match update.changed_status(&live, self.clock.now()) {
             None => Ok(Some(live)),
-            Some(status) => self.apply_status(configurator, member, status, None).await,
+            Some(status) => {
+                self.apply_status(configurator, member, status, None, None)
+                    .await
+            }
         }
     }
 
@@ -162,12 +176,14 @@ impl RunContext {
         }))
     }
 
+    /// Applies a status, unless `cached` has it. With `version`, fails with a conflict if the object has changed since.
     async fn apply_status(
         &self,
         configurator: &Configurator,
         member: &RunMember,
         status: Value,
         cached: Option<Value>,
+        version: Option<&str>,
     ) -> Result<Option<Value>, Fault> {
         let RunMember { key, uid, .. } = member;
         let limit = configurator.limits.status_size;
@@ -198,16 +214,25 @@ impl RunContext {
             return Ok(Some(cached));
         }
         let params = PatchParams::apply(&manager);
+        let mut sent = Cow::Borrowed(&body);
+        if let Some(version) = version {
+            merge(
+                sent.to_mut(),
+                json!({"metadata": {"resourceVersion": version}}),
+            );
+        }
         let write = self.cache.begin_write(&self.resource, key, Some(key));
-        let mut written = objects::apply_status(&api, &key.name, &params, &body).await;
+        let mut written = objects::apply_status(&api, &key.name, &params, &sent).await;
         let race = |error: &kube::Error| Race::of(error, &self.resource.plural);
         if let Err(error @ kube::Error::Api(refusal)) = &written
             && (conflicts::may_force(refusal, &self.host_client).await
-                || race(error) == Some(Race::Changed) && self.lacks_status(member).await)
+                || version.is_none()
+                    && race(error) == Some(Race::Changed)
+                    && self.lacks_status(member).await)
         {
             self.objects
                 .update(&member.uid, |record| record.attempt.has_forced = true);
-            written = objects::apply_status(&api, &key.name, &params.force(), &body).await;
+            written = objects::apply_status(&api, &key.name, &params.force(), &sent).await;
         }
         write.finish(key, &body, written.as_ref());
         match written {

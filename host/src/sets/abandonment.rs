@@ -77,6 +77,7 @@ impl<'a> Abandonment<'a> {
                 return Ok(());
             }
             Ok(mut set) => {
+                self.storage.stamp(&mut set).await?;
                 if awaits_successor {
                     self.storage.keep(&set).await?;
                 }

@@ -18,6 +18,7 @@ use configurator_core::time::Timestamp;
 use serde_json::Value;
 
 use super::corrections::Corrections;
+use super::inventory::LoadedInventory;
 use super::live::{CompiledSet, Conditions, LiveSet};
 use super::registry::{MemberObservation, Sets};
 use super::snapshot::{MemberSnapshot, ReadSource, content_hash, is_known};
@@ -27,6 +28,9 @@ use crate::telemetry::metrics::{IdleGuard, SetMetrics};
 
 /// The longest time between two searches for idle sets.
 const MAX_SCAN_INTERVAL: Duration = Duration::from_secs(5);
+
+/// The number of members up to which an idle set keeps its inventory. Beyond it, the reads matter less than the memory.
+const MAX_CACHED_MEMBERS: usize = 32;
 
 /// Periodically replaces each set that had no events for `after` with a summary. Never returns.
 pub(crate) async fn summarize(sets: Arc<Sets>, clock: SharedClock, after: Duration) -> Infallible {
@@ -51,6 +55,8 @@ pub(super) struct CompletedInputs {
 /// The summary of a complete set.
 pub(super) struct IdleSet {
     pub(super) completed: CompletedInputs,
+    /// The inventory of a small set, if the Configurator has a cache. It saves the next change two reads.
+    pub(super) inventory: Option<Box<LoadedInventory>>,
     /// The members, sorted by the hash of their key.
     members: Box<[IdleMember]>,
     /// The members in the stores, which the host polls.
@@ -83,6 +89,7 @@ impl IdleSet {
         set: &mut LiveSet,
         hasher: &RandomState,
         metrics: &SetMetrics,
+        has_cache: bool,
     ) -> Option<Self> {
         if set.completed.is_none() || !set.is_quiet() {
             return None;
@@ -110,8 +117,14 @@ impl IdleSet {
         });
         let mut members: Box<[IdleMember]> = members.collect();
         members.sort_unstable_by_key(|member| member.key);
+        let inventory = (has_cache && members.len() <= MAX_CACHED_MEMBERS).then(|| {
+            let records = set.members.inventory();
+            let records = records.map(|(key, member)| (key.clone(), member.clone()));
+            Box::new((set.stored.clone(), records.collect()))
+        });
         Some(Self {
             completed,
+            inventory,
             members,
             in_stores,
             is_stale: false,

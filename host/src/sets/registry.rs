@@ -408,7 +408,8 @@ impl Sets {
         for slot in self.state().sets.values_mut() {
             if let SetLocation::AtRest(set) = &mut slot.set
                 && now.since(set.observed_at) >= after
-                && let Some(idle) = IdleSet::of(set, &self.hasher, &self.metrics)
+                && let Some(idle) =
+                    IdleSet::of(set, &self.hasher, &self.metrics, self.cache.is_some())
             {
                 slot.set = SetLocation::Idle(Box::new(idle));
             }

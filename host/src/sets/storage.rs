@@ -11,7 +11,7 @@ use configurator_core::layers::Write;
 
 use super::containers::record_of;
 use super::context::SetContext;
-use super::inventory::StoredInventory;
+use super::inventory::LoadedInventory;
 use super::live::LiveSet;
 use super::registry::Sets;
 use super::status;
@@ -39,21 +39,34 @@ impl<'a> SetStorage<'a> {
     }
 
     pub(super) async fn load(&self, owner: &SetOwner) -> Result<Box<LiveSet>, Fault> {
-        let (stored, inventory) = self
-            .sets
-            .inventories
-            .load(owner, Permit::fences_of(self.permit))
-            .await?;
-        Ok(self.subscribed(stored, inventory))
+        let fences = Permit::fences_of(self.permit);
+        Ok(self.reopen(self.sets.inventories.load(owner, fences).await?))
+    }
+
+    /// Works like [`load`](Self::load), but sends no request if the lists of the takeover have the set. Call [`stamp`](Self::stamp) before
+    /// you act on a member.
+    pub(super) async fn load_listed(&self, owner: &SetOwner) -> Result<Box<LiveSet>, Fault> {
+        let fences = Permit::fences_of(self.permit);
+        Ok(self.reopen(self.sets.inventories.load_listed(owner, fences).await?))
+    }
+
+    /// Locks the earlier holders of the shard out of a set, unless that has happened.
+    pub(super) async fn stamp(&self, set: &mut LiveSet) -> Result<(), Fault> {
+        if !set.stored.awaits_stamp() {
+            return Ok(());
+        }
+        self.wait_for_permit().await;
+        let fences = Permit::fences_of(self.permit);
+        Box::pin(self.sets.inventories.stamp(&mut set.stored, fences)).await
     }
 
     /// Returns a set without members, whose first save creates its inventory.
     pub(super) fn unsaved(&self, owner: &SetOwner) -> Box<LiveSet> {
-        self.subscribed(self.sets.inventories.unsaved(owner), Inventory::new())
+        self.reopen((self.sets.inventories.unsaved(owner), Inventory::new()))
     }
 
     /// Returns the set with this inventory, subscribed to the events of its members.
-    fn subscribed(&self, stored: StoredInventory, inventory: Inventory) -> Box<LiveSet> {
+    pub(super) fn reopen(&self, (stored, inventory): LoadedInventory) -> Box<LiveSet> {
         let members = Members::new(inventory, HashMap::new());
         let set = Box::new(LiveSet::new(stored, members));
         self.sets.subscribe(&set);
@@ -118,6 +131,7 @@ impl<'a> SetStorage<'a> {
         if self.is_preview {
             return Ok(());
         }
+        self.stamp(set).await?;
         self.wait_for_permit().await;
         let fences = Permit::fences_of(self.permit);
         let LiveSet {

@@ -151,6 +151,11 @@ impl<'a> Attempt<'a> {
                 window.prepare_during(self.storage.save(set)).await?;
                 is_dirty = false;
             }
+            if set.stored.awaits_stamp()
+                && (to_perform.iter()).any(|action| !matches!(action, Action::Observe(_)))
+            {
+                window.prepare_during(self.storage.stamp(set)).await?;
+            }
             window.fill();
             if window.is_empty() {
                 watch_members(self.sets, set).await?;

@@ -98,6 +98,11 @@ pub fn children_cpu_time() -> Result<Duration> {
 
 /// Returns the CPU time of the running descendants of this process, with 10 ms resolution.
 pub fn descendants_cpu_time() -> Result<Duration> {
+    cpu_time_of_descendants(|_| true)
+}
+
+/// Works like [`descendants_cpu_time`] for the processes with a matching name. Linux keeps 15 characters of a name.
+pub fn cpu_time_of_descendants(is_counted: impl Fn(&str) -> bool) -> Result<Duration> {
     let (mut parents, mut total) = (vec![std::process::id()], Duration::ZERO);
     while let Some(parent) = parents.pop() {
         for thread in std::fs::read_dir(format!("/proc/{parent}/task"))? {
@@ -106,7 +111,9 @@ pub fn descendants_cpu_time() -> Result<Duration> {
                 std::fs::read_to_string(thread?.path().join("children")).unwrap_or_default();
             for child in children.split_whitespace().map(str::parse) {
                 let child = child?;
-                total += cpu_time_of(child)?;
+                if is_counted(std::fs::read_to_string(format!("/proc/{child}/comm"))?.trim()) {
+                    total += cpu_time_of(child)?;
+                }
                 parents.push(child);
             }
         }

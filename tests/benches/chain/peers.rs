@@ -7,6 +7,7 @@ mod objects;
 mod options;
 mod process;
 mod requests;
+mod set;
 mod table;
 mod webhook;
 mod workload;
@@ -36,7 +37,10 @@ pub async fn measure(arguments: &[String]) -> Result<()> {
             continue;
         }
         for &size in &options.sizes {
-            compare(&options, part.parse()?, size, &mut table).await?;
+            match part.parse()? {
+                Workload::Set => set::compare(&options, size).await?,
+                workload => compare(&options, workload, size, &mut table).await?,
+            }
         }
     }
     table.print_summary();

@@ -157,6 +157,22 @@ impl Members {
             || self.standing(key).is_some_and(|standing| standing.is_kept)
     }
 
+    /// Returns whether the inventory has exactly the members of a graph, apart from those that await pruning, and with the same facts.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_records_of(&self, graph: &Graph) -> bool {
+        let current = self
+            .inventory()
+            .filter(|(_, member)| member.removed_in.is_none());
+        current.count() == graph.entries().len()
+            && graph.entries().iter().enumerate().all(|(index, entry)| {
+                let member = self.get(&entry.key).and_then(|known| known.member.as_ref());
+                member.is_some_and(|member| {
+                    member.removed_in.is_none() && graph.has_facts(index, &member.facts)
+                })
+            })
+    }
+
     /// Returns the first workload of a graph that may still run Pods of an older template.
     pub(super) fn first_rollout<'g>(&self, graph: &'g Graph) -> Option<&'g MemberKey> {
         let mut keys = graph.entries().iter().map(|entry| &entry.key);

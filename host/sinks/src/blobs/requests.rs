@@ -7,6 +7,7 @@ use configurator_cluster::race::Race;
 use configurator_core::fault::{Fault, FaultKind};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use futures::stream::{self, BoxStream, StreamExt as _};
 use k8s_openapi::api::core::v1::Secret;
 use kube::api::{DeleteParams, ListParams, ObjectMeta, PostParams, Preconditions};
 use kube::core::PartialObjectMeta;
@@ -52,14 +53,13 @@ impl Requests {
         Ok(found.map(|secret| secret.metadata))
     }
 
-    pub(super) async fn list(&self, selector: &str) -> Result<Vec<Secret>, Fault> {
-        let (mut all, mut next) = (Vec::new(), Some(first_page(selector)));
-        while let Some(params) = next {
+    pub(super) fn pages(&self, selector: &str) -> BoxStream<'_, Result<Vec<Secret>, Fault>> {
+        let pages = stream::try_unfold(Some(first_page(selector)), move |next| async move {
+            let Some(params) = next else { return Ok(None) };
             let page = self.send("list", self.api.list(&params).boxed()).await?;
-            next = next_page(params, &page.metadata);
-            all.extend(page.items);
-        }
-        Ok(all)
+            Ok(Some((page.items, next_page(params, &page.metadata))))
+        });
+        pages.boxed()
     }
 
     pub(super) async fn list_metadata(

@@ -207,9 +207,14 @@ impl ConfigStore for KubernetesRecordStore {
             Span::Nothing => {}
             Span::One(id) => found = Record::read(&self.blobs, &id).await?.entries,
             Span::Many(ids) => {
-                for blob in self.blobs.read_all(&ids).await? {
-                    found.extend(Record::parse(&self.blobs, blob)?.entries);
-                }
+                let entries = |blob| Ok(Vec::from_iter(Record::parse(&self.blobs, blob)?.entries));
+                found.extend(
+                    self.blobs
+                        .map_all(&ids, entries)
+                        .await?
+                        .into_iter()
+                        .flatten(),
+                );
             }
         }
         found.retain(|key, _| key.starts_with(prefix) && self.holds(key));

@@ -13,6 +13,7 @@
 
 mod completions;
 pub(super) mod kept;
+mod loading;
 mod member;
 mod page;
 mod pages;
@@ -21,7 +22,7 @@ pub(super) mod receipts;
 mod reseal;
 mod restore;
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use configurator_core::companion::companion_namespace;
@@ -29,7 +30,7 @@ use configurator_core::configurator::Configurator;
 use configurator_core::desired::marks::{CONFIGURATOR, SetId};
 use configurator_core::digest::digest_of;
 use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::graph::member::{Inventory, Member, MemberKey};
+use configurator_core::graph::member::{Member, MemberKey};
 use configurator_core::request::ObjectRef;
 use configurator_core::restore::Identity;
 use kube::Client;
@@ -38,6 +39,7 @@ use kube::core::{ObjectMeta, Request};
 use parking_lot::Mutex;
 use serde_json::json;
 
+pub(super) use self::loading::LoadedInventory;
 use self::member::{member_spec, read_member};
 use self::page::Page;
 use self::pages::{PAGE_SIZE, Pages};
@@ -104,6 +106,8 @@ pub(crate) struct StoredInventory {
     pub(crate) configurator_name: ObjectRef,
     /// True if the owner was carried over from a backup.
     pub(crate) is_restored: bool,
+    /// True if an earlier holder of the shard can still write the sequence number.
+    awaits_stamp: bool,
     /// The pages. An inventory always has at least one page.
     pages: Vec<Page>,
     distribution: Pages,
@@ -116,6 +120,11 @@ impl StoredInventory {
     pub(crate) fn exists(&self) -> bool {
         let head = self.pages.first();
         head.is_some_and(|head| head.resource_version.is_some())
+    }
+
+    /// Returns whether the host must [stamp](InventoryStore::stamp) the inventory before it acts on it.
+    pub(crate) const fn awaits_stamp(&self) -> bool {
+        self.awaits_stamp
     }
 
     /// Returns the uid of the first page. A restore changes it.
@@ -180,86 +189,10 @@ impl InventoryStore {
                 name: self.configurator.name.clone(),
             },
             is_restored: self.origins.get(&owner.uid).is_some(),
+            awaits_stamp: false,
             distribution: Pages::default(),
             status: None,
         }
-    }
-
-    /// Reads the inventory of an owner, after stamping its sequence numbers with `fences`. A missing inventory is empty.
-    ///
-    /// # Errors
-    /// Fails if a request to a server fails. Also fails if something other than a host changed the inventory. The caller must then not
-    /// write or delete anything.
-    pub(crate) async fn load(
-        &self,
-        owner: &SetOwner,
-        fences: &[Fence],
-    ) -> Result<(StoredInventory, Inventory), Fault> {
-        self.config
-            .stamp(&self.sequence_key(owner, 0), fences)
-            .await?;
-        let listed = self.prefetched(owner).await.map(Box::new);
-        let mut stored = self.unsaved(owner);
-        let numbers = self.config.scan(&self.sequence_key(owner, 0)).await?;
-        let numbers: HashMap<String, u64> = numbers
-            .into_iter()
-            .filter_map(|(key, number)| Some((key, number.parse().ok()?)))
-            .collect();
-        let page = |index: usize| {
-            let mut page = self.page(&stored.object_set, owner, index);
-            page.recorded = numbers.get(&page.sequence_key).copied().unwrap_or(0);
-            page
-        };
-        let mut inventory = Inventory::new();
-        let mut head = page(0);
-        let mut found = None;
-        if let Some(listed) = listed.filter(|listed| listed.spec.sequence == head.recorded) {
-            // Only the server's current page can prove damage.
-            found = self.verify_page(&mut head, *listed).await.ok();
-        }
-        if found.is_none() {
-            found = self.read_page(&mut head).await?;
-        }
-        let Some(found) = found else {
-            if !numbers.is_empty() {
-                return Err(head.damaged("is missing"));
-            }
-            return Ok((stored, inventory));
-        };
-        let spec = found.spec;
-        if spec.owner.uid != owner.uid || spec.configurator.uid != self.configurator.uid {
-            return Err(head.damaged("belongs to another owner or Configurator"));
-        }
-        stored.termination_policy = spec.termination_policy;
-        stored.version = spec.version;
-        stored.has_history = spec.has_history;
-        let key = self.key.get().await?;
-        let origin = self.origins.of(&owner.uid);
-        let pre_terminate = PreTerminate::open(key, &origin.uid, spec.pre_terminate, spec.sent);
-        stored.pre_terminate = pre_terminate.ok_or_else(|| head.damaged("cannot be read"))?;
-        stored.status = found.status;
-        stored.completions.read(&found.metadata);
-        stored.receipts.read(&found.metadata);
-        stored.pages = vec![head];
-        inventory.extend(spec.members.iter().map(read_member));
-        if spec.pages > 1 {
-            stored.distribution.track(0, inventory.keys());
-        }
-        for index in 1..usize::try_from(spec.pages).unwrap_or(1) {
-            let mut page = page(index);
-            let found = self.read_page(&mut page).await?;
-            if let Some(found) = &found {
-                stored.completions.read(&found.metadata);
-                stored.receipts.read(&found.metadata);
-            }
-            stored.pages.push(page);
-            let members = found.map(|found| found.spec.members).unwrap_or_default();
-            let members: Vec<(MemberKey, Member)> = members.iter().map(read_member).collect();
-            let keys = members.iter().map(|(key, _)| key);
-            stored.distribution.track(index, keys);
-            inventory.extend(members);
-        }
-        Ok((stored, inventory))
     }
 
     /// Returns whether an owner has an inventory.

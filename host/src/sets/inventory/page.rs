@@ -200,6 +200,11 @@ impl InventoryStore {
             namespace: Some(page.object_set.namespace.clone()),
             uid: (!page.uid.is_empty()).then(|| page.uid.clone()),
             resource_version: page.resource_version.clone(),
+            // A page has one writer. One empty entry ends the tracking of its fields, which takes a quarter of its size.
+            managed_fields: page
+                .resource_version
+                .as_ref()
+                .map(|_| vec![Default::default()]),
             ..object.metadata
         };
         let description = format!("the ObjectSet {}", page.object_set);

@@ -1,4 +1,4 @@
-//! Reads the inventories that a host takes over with one list instead of one request each.
+//! Reads the inventories that a host takes over and their sequence numbers with two lists, instead of two requests each.
 //!
 //! Only the host that handles an owner writes its inventory. A list that starts after the takeover therefore stays current for each
 //! inventory until this host first uses it.
@@ -14,6 +14,7 @@ use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
 use super::InventoryStore;
+use super::loading::Numbers;
 use crate::resource::object_set::{ObjectSet, SetOwner};
 use crate::watching::informers::{self, Budget, CachedObject, Store, Watch};
 use crate::watching::watched::LazyObject;
@@ -26,6 +27,15 @@ pub(super) struct Prefetch {
     budget: Budget,
     listed: OnceCell<()>,
     state: Mutex<State>,
+    /// The sequence numbers that the host has not used.
+    numbers: Mutex<Numbers>,
+}
+
+/// The first page of an inventory, as the list has shown it.
+pub(super) struct ListedPage {
+    pub(super) page: ObjectSet,
+    /// The sequence number that the config store had after the list.
+    pub(super) recorded: Option<u64>,
 }
 
 enum State {
@@ -58,6 +68,7 @@ impl InventoryStore {
             budget,
             listed: OnceCell::new(),
             state: Mutex::new(State::Pending(used)),
+            numbers: Mutex::default(),
         };
         *self.prefetch.lock() = Some(Arc::new(prefetch));
     }
@@ -69,14 +80,16 @@ impl InventoryStore {
     }
 
     /// Returns the first page of an inventory at its first use. `None` does not mean that it is absent.
-    pub(super) async fn prefetched(&self, owner: &SetOwner) -> Option<ObjectSet> {
+    pub(super) async fn prefetched(&self, owner: &SetOwner) -> Option<Box<ListedPage>> {
         let prefetch = self.prefetch.lock().clone()?;
         prefetch
             .listed
             .get_or_init(|| Box::pin(self.list(&prefetch)))
             .await;
+        let recorded = prefetch.numbers.lock().remove(&self.sequence_key(owner, 0));
         let object = prefetch.take(&self.name_of(owner))?;
-        object.json.as_ref()?.read().ok()
+        let page = object.json.as_ref()?.read().ok()?;
+        Some(Box::new(ListedPage { page, recorded }))
     }
 
     /// Lists until a request fails or the budget is full.
@@ -86,13 +99,20 @@ impl InventoryStore {
         let selector = format!("{CONFIGURATOR}={}", self.configurator.uid);
         let mut pages = Watch::<LazyObject>::new(api).labels(&selector).pages();
         let mut unused = Store::new(prefetch.budget.clone());
+        let mut count = 0;
         'listing: while let Some(Ok(page)) = pages.next().await {
             for object in page.items {
                 if !prefetch.budget.has_room_for(object.size()) {
                     break 'listing;
                 }
                 unused.insert(Arc::new(CachedObject::new(object, &resource)));
+                count += 1;
             }
+        }
+        if count > 0 {
+            // After a failure, each set reads its own number, and reports the fault.
+            let numbers = self.numbers(&self.prefix).await.unwrap_or_default();
+            *prefetch.numbers.lock() = numbers;
         }
         let mut state = prefetch.state.lock();
         if let State::Pending(used) = &*state {

@@ -102,6 +102,7 @@ impl SetRun<'_> {
             Some(live) => live,
             None => self.storage.load(&owner).await?,
         };
+        self.storage.stamp(&mut set).await?;
         set.start_termination();
         set.retry_unserved_kinds();
         if sets.is_orphaning(&member.uid) && set.stored.exists() {

@@ -141,14 +141,21 @@ impl SetRun<'_> {
         if self.owners.is_namespace_ending(member).await? {
             return Ok(SetOutcome::Waiting { wake_at: None });
         }
-        let TakenSet { live, idle, inbox } = sets.take(&member.key, &member.uid);
+        let TakenSet {
+            live,
+            mut idle,
+            inbox,
+        } = sets.take(&member.key, &member.uid);
         let mut set = match live {
             Some(live) => live,
             // The first write creates the inventory and fails if it exists, so the host needs no read.
             None if is_new && hold.is_none() && !request.set.entries.is_empty() => {
                 self.storage.unsaved(&owner)
             }
-            None => self.storage.load(&owner).await?,
+            None => match idle.as_mut().and_then(|idle| idle.inventory.take()) {
+                Some(inventory) => self.storage.reopen(*inventory),
+                None => self.storage.load_listed(&owner).await?,
+            },
         };
         let mut history = self
             .histories
@@ -172,7 +179,10 @@ impl SetRun<'_> {
                 None => compile_set(run, &sets.kinds, &owner, request, digests).await?,
             };
             pre_terminate::check(run, self.context.redactor, &request.set.pre_terminate)?;
-            set.stored.version += 1;
+            // The version orders the prunes, so a changed value needs no new one.
+            if !set.members.has_records_of(&desired.checked.graph) {
+                set.stored.version += 1;
+            }
             set.set_desired(desired);
         }
         if let Some(idle) = idle {

@@ -59,7 +59,7 @@ pub async fn run() -> anyhow::Result<()> {
                 .for_each(|_| async {})
                 .await;
         }
-        Workload::FiveReads | Workload::Twenty => {
+        Workload::FiveReads | Workload::Twenty | Workload::Set => {
             anyhow::bail!("kube-rs does not take part in {}", workload.name())
         }
     }

@@ -9,6 +9,8 @@ use configurator_host::objects;
 use configurator_tests::controlplane::ConnectionInfo;
 use configurator_tests::program::Program;
 use configurator_tests::{guests, world};
+use kube::ResourceExt as _;
+use kube::api::Patch;
 use serde_json::{Value, json};
 
 use super::Options;
@@ -63,7 +65,7 @@ impl Installation {
                 fs::write(folder.join(&file), &module)?;
             }
             configurator["spec"]["module"]["file"] = file.into();
-            if peer != "configurator" {
+            if peer != "configurator" && workload != Workload::Set {
                 configurator["spec"]["chain"]["phases"] = json!([{"name": "reconcile"}]);
             }
             if options.reuses_instances {
@@ -103,6 +105,12 @@ async fn delete_configurators(info: &ConnectionInfo) -> Result<()> {
     )
     .await?;
     let all = Default::default();
+    // No host runs, and no object has a set between two rounds.
+    let release = Patch::Merge(json!({"metadata": {"finalizers": null}}));
+    for configurator in api.list(&all).await? {
+        api.patch(&configurator.name_any(), &Default::default(), &release)
+            .await?;
+    }
     api.delete_collection(&Default::default(), &all).await?;
     ensure!(
         api.list(&all).await?.items.is_empty(),

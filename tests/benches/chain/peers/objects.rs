@@ -38,6 +38,16 @@ pub fn is_workload(name: &str) -> bool {
     name.starts_with("app-")
 }
 
+/// Returns a client whose requests do not count.
+pub async fn own_client(info: &ConnectionInfo) -> Result<Client> {
+    let kubeconfig = Kubeconfig::read_from(&info.kubernetes.kubeconfig)?;
+    let mut config = kube::Config::from_custom_kubeconfig(kubeconfig, &Default::default()).await?;
+    config
+        .headers
+        .push((http::header::USER_AGENT, OWN_AGENT.parse()?));
+    Ok(Client::try_from(config)?)
+}
+
 pub struct Objects {
     workload: Workload,
     client: Client,
@@ -52,13 +62,7 @@ pub struct Objects {
 impl Objects {
     /// Creates the applications. [`outdate`](Self::outdate) adds the shared ConfigMaps.
     pub async fn create(info: &ConnectionInfo, workload: Workload, count: usize) -> Result<Self> {
-        let kubeconfig = Kubeconfig::read_from(&info.kubernetes.kubeconfig)?;
-        let mut config =
-            kube::Config::from_custom_kubeconfig(kubeconfig, &Default::default()).await?;
-        config
-            .headers
-            .push((http::header::USER_AGENT, OWN_AGENT.parse()?));
-        let client = Client::try_from(config)?;
+        let client = own_client(info).await?;
         let objects = Self {
             workload,
             client,
@@ -143,14 +147,14 @@ impl Objects {
         Vec::from_iter((0..self.count).map(|number| {
             let value = self.value(number);
             match self.workload {
-                Workload::Template | Workload::FiveReads | Workload::Twenty => (
-                    format!("app-{number}-output"),
-                    text.replace("{value}", &value),
-                ),
                 Workload::Reloader => {
                     let lines = format!("template={SHARED}\nvalue={value}\ntext={text}\n");
                     (format!("app-{number}"), sha256(&lines))
                 }
+                _ => (
+                    format!("app-{number}-output"),
+                    text.replace("{value}", &value),
+                ),
             }
         }))
     }
@@ -270,7 +274,7 @@ impl Results {
     }
 }
 
-async fn concurrently(
+pub async fn concurrently(
     requests: impl Iterator<Item = impl Future<Output = Result<()>>>,
 ) -> Result<()> {
     stream::iter(requests)

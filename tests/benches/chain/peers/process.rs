@@ -1,5 +1,6 @@
 //! The processes of a peer.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
@@ -74,7 +75,10 @@ impl<'a> Peer<'a> {
         let (mut running, mut metrics) = (Vec::new(), None);
         if let Some(host) = &self.host {
             let address = metrics.insert(free_address()?).to_string();
-            let program = host::program(self.info, self.options, &host.folder);
+            let mut program = host::program(self.info, self.options, &host.folder);
+            if self.workload == Workload::Set {
+                program = program.arg("--cluster-store");
+            }
             running.push(program.arg("--metrics-listen").arg(address).start()?);
         } else {
             for namespace in self.workload.namespaces() {
@@ -85,6 +89,7 @@ impl<'a> Peer<'a> {
             running,
             metrics,
             workload: self.workload,
+            watched: BTreeSet::new(),
         })
     }
 
@@ -135,6 +140,8 @@ pub struct Processes {
     running: Vec<Running>,
     metrics: Option<SocketAddr>,
     workload: Workload,
+    /// The resources that the peer watched when it was last idle.
+    watched: BTreeSet<String>,
 }
 
 impl Processes {
@@ -157,7 +164,10 @@ impl Processes {
 
     /// Waits until the peer watches its objects and is idle. Returns its requests, from a log that was opened before its start.
     pub async fn until_idle(&mut self, log: &mut AuditLog) -> Result<Requests> {
-        let mut requests = Requests::default();
+        let mut requests = Requests {
+            watched: self.watched.clone(),
+            ..Requests::default()
+        };
         let mut polls: Vec<(usize, Duration)> = Vec::new();
         loop {
             log.read_into(&mut requests)?;
@@ -171,6 +181,7 @@ impl Processes {
                     .watched
                     .contains(&self.workload.result_resource().plural)
             {
+                self.watched.clone_from(&requests.watched);
                 return Ok(requests);
             }
             self.during(sleep(POLL_INTERVAL)).await?;

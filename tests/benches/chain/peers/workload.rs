@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result};
 use configurator_tests::{guests, world};
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::ConfigMap;
-use kube::api::ApiResource;
+use kube::api::{ApiResource, GroupVersionKind};
 use serde_json::Value;
 
 use super::CONCURRENCY;
@@ -19,6 +19,8 @@ pub enum Workload {
     /// Twenty template controllers, each with its own namespace and a twentieth of the objects.
     Twenty,
     Reloader,
+    /// An operator for a custom kind, with three members and a condition.
+    Set,
 }
 
 impl Workload {
@@ -28,6 +30,7 @@ impl Workload {
             Self::FiveReads => "five-reads",
             Self::Twenty => "twenty",
             Self::Reloader => "reloader",
+            Self::Set => "set",
         }
     }
 
@@ -35,12 +38,14 @@ impl Workload {
         match self {
             Self::Template | Self::FiveReads | Self::Twenty => "template",
             Self::Reloader => "reloader",
+            Self::Set => "set",
         }
     }
 
     /// Returns whether a peer takes part in this workload.
     pub fn has(self, peer: &str) -> bool {
         match peer {
+            "python" if self == Self::Set => true,
             "configurator" | "kube-rs" | "kopf" => matches!(self, Self::Template | Self::Reloader),
             "go" | "typescript" | "python" => matches!(self, Self::Template | Self::FiveReads),
             "rust" => self != Self::Reloader,
@@ -74,6 +79,9 @@ impl Workload {
     pub fn result_resource(self) -> ApiResource {
         match self {
             Self::Reloader => ApiResource::erase::<Deployment>(&()),
+            Self::Set => {
+                ApiResource::from_gvk(&GroupVersionKind::gvk("bench.example", "v1", "App"))
+            }
             _ => ApiResource::erase::<ConfigMap>(&()),
         }
     }
@@ -88,6 +96,7 @@ impl FromStr for Workload {
             Self::FiveReads,
             Self::Twenty,
             Self::Reloader,
+            Self::Set,
         ];
         let found = all.into_iter().find(|workload| workload.name() == name);
         found.with_context(|| format!("unknown workload {name}: use {:?}", all.map(Self::name)))

@@ -1,4 +1,5 @@
-//! Two typical controllers, to compare the host with other frameworks. Each has a phase that reads and a phase that writes.
+//! Typical controllers, to compare the host with other frameworks. `set` returns a desired set. The others have a phase that reads and a
+//! phase that writes.
 //! `template` also has a straight-line handler, which the folders `template-LANGUAGE` repeat in other languages.
 //!
 //! No request asks for the cache, so the Configurator decides whether reads are cached.
@@ -9,6 +10,7 @@ use configurator_sdk::{Handler, reconciler};
 use serde::Deserialize;
 
 mod reloader;
+mod set;
 mod template;
 
 configurator_sdk::module! {
@@ -16,6 +18,7 @@ configurator_sdk::module! {
         Handler::new("read-template", template::read).description("Reads the template that a ConfigMap names."),
         Handler::new("render", template::render).description("Applies a ConfigMap with the rendered template."),
         reconciler!("reconcile", template::reconcile).description("Reads templates and applies the result."),
+        reconciler!("app", set::reconcile).description("Returns the three members of an App."),
         Handler::new("read-configs", reloader::read).description("Reads the ConfigMaps that a Deployment mounts."),
         Handler::new("reload", reloader::reload).description("Rolls a Deployment out if its ConfigMaps changed."),
     ],

@@ -1,7 +1,7 @@
-"""The straight-line handler of ../src/template.rs in Python."""
+"""The straight-line handlers of ../src/template.rs and ../src/set.rs in Python."""
 
 from configurator_sdk import HandlerError, Output, request
-from configurator_sdk.cluster import Cluster, Object, reconciler
+from configurator_sdk.cluster import Cluster, Object, desired, reconciler
 from configurator_sdk.kubernetes import CONFIG_MAP
 
 
@@ -20,3 +20,19 @@ def reconcile(source: Object, cluster: Cluster) -> Output:
         "data": {"text": text.replace("{value}", source["data"]["value"])},
     }
     return Output(request("output", CONFIG_MAP.apply(source.namespace, f"{source.name}-output", output, force=True)))
+
+
+@reconciler
+def app(app: Object, cluster: Cluster) -> Output:
+    spec = app["spec"]
+    template = cluster.get(CONFIG_MAP, app.namespace, spec["template"])
+    if template is None:
+        raise HandlerError(f"the template {spec['template']} does not exist")
+    text = template["data"]["text"].replace("{value}", spec["value"])
+    metadata = {"name": app.name}
+    service = {"clusterIP": "None", "ports": [{"name": "http", "port": 80}]}
+    return desired(
+        config={"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"text": text}},
+        service={"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": service},
+        account={"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata},
+    )

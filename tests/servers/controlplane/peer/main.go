@@ -48,10 +48,12 @@ func run(ctx context.Context) error {
 	switch workload := os.Getenv("WORKLOAD"); workload {
 	case "template":
 		err = renderer{manager.GetClient()}.setup(ctx, manager)
+	case "set":
+		err = appReconciler{manager.GetClient()}.setup(ctx, manager)
 	case "reloader":
 		err = reloader{manager.GetClient()}.setup(ctx, manager)
 	default:
-		err = fmt.Errorf("unknown WORKLOAD %q: use template, reloader or webhook", workload)
+		err = fmt.Errorf("unknown WORKLOAD %q: use set, template, reloader or webhook", workload)
 	}
 	if err != nil {
 		return err

@@ -81,6 +81,17 @@ impl Site {
     }
 
     pub async fn start_with(&self, secrets: Arc<dyn SecretStore>) -> Result<World> {
+        let world = self.take_over(secrets).await?;
+        settle(&world).await?;
+        Ok(world)
+    }
+
+    /// Starts a host whose objects may fail.
+    pub async fn start_unsettled(&self) -> Result<World> {
+        self.take_over(Arc::new(self.wire.secrets())).await
+    }
+
+    async fn take_over(&self, secrets: Arc<dyn SecretStore>) -> Result<World> {
         let servers = Servers {
             config: Arc::new(self.wire.records()),
             secrets,
@@ -104,7 +115,6 @@ impl Site {
                 Ok(world.metric_sum("configurator_shards ", "") == 1)
             })
             .await?;
-        settle(&world).await?;
         Ok(world)
     }
 

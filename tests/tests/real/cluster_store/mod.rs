@@ -5,6 +5,7 @@ mod crashes;
 mod hosts;
 mod isolation;
 mod secrets;
+mod set_costs;
 mod terms;
 mod watches;
 mod wire;

@@ -13,13 +13,14 @@ use kube::client::Body;
 use tokio::sync::watch;
 
 /// The resources of the handlers' objects and of their inventories.
-const RESOURCES: [&str; 6] = [
+const RESOURCES: [&str; 7] = [
     "configmaps",
     "deployments",
     "objectsets",
     "serviceaccounts",
     "services",
     "sites",
+    "things",
 ];
 
 const EXPIRED: &str = concat!(

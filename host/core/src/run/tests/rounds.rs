@@ -254,7 +254,13 @@ fn a_related_kind_follows_only_the_objects_of_its_relation() {
         if let Operation::Kubernetes(get) = &mut request.operation {
             get.namespace = namespace.into();
         }
-        let warning = harness(configurator, []).run.unfollowed_read(&suspension(request));
-        assert_eq!(warning.is_none(), is_followed, "{relation:?} {namespace}/{name}");
+        let warning = harness(configurator, [])
+            .run
+            .unfollowed_read(&suspension(request));
+        assert_eq!(
+            warning.is_none(),
+            is_followed,
+            "{relation:?} {namespace}/{name}"
+        );
     }
 }

@@ -1,0 +1,163 @@
+//! Reads an inventory, and locks the earlier holders of its shard out of it.
+
+use std::collections::HashMap;
+
+use configurator_core::fault::Fault;
+use configurator_core::graph::member::{Inventory, Member, MemberKey};
+
+use super::member::read_member;
+use super::page::Page;
+use super::prefetch::ListedPage;
+use super::{InventoryStore, StoredInventory};
+use crate::resource::object_set::{ObjectSet, SetOwner};
+use crate::sets::pre_terminate::PreTerminate;
+use crate::sinks::configstore::Fence;
+
+/// An inventory and its members.
+pub(crate) type LoadedInventory = (StoredInventory, Inventory);
+
+/// Sequence numbers, by their keys in the config store.
+pub(super) type Numbers = HashMap<String, u64>;
+
+impl InventoryStore {
+    /// Reads the inventory of an owner, after stamping its sequence numbers with `fences`. A missing inventory is empty.
+    ///
+    /// # Errors
+    /// Fails if a request to a server fails. Also fails if something other than a host changed the inventory. The caller must then not
+    /// write or delete anything.
+    pub(crate) async fn load(
+        &self,
+        owner: &SetOwner,
+        fences: &[Fence],
+    ) -> Result<LoadedInventory, Fault> {
+        let listed = self.prefetched(owner).await;
+        self.load_current(owner, listed, fences).await
+    }
+
+    /// Works like [`load`](Self::load), but trusts a listed inventory of one page that agrees with its listed sequence number. The
+    /// [stamp](Self::stamp) then waits until there is something to write.
+    pub(crate) async fn load_listed(
+        &self,
+        owner: &SetOwner,
+        fences: &[Fence],
+    ) -> Result<LoadedInventory, Fault> {
+        let is_whole = |listed: &ListedPage| {
+            listed.page.spec.pages <= 1 && listed.recorded == Some(listed.page.spec.sequence)
+        };
+        let mut listed = self.prefetched(owner).await;
+        if let Some(whole) = listed.take_if(|listed| is_whole(listed)) {
+            let numbers = Numbers::from([(self.sequence_key(owner, 0), whole.page.spec.sequence)]);
+            let mut head = self.numbered_page(owner, 0, &numbers);
+            if let Ok(found) = self.verify_page(&mut head, whole.page).await
+                && let Ok((mut stored, inventory)) = self.open(owner, head, found, &numbers).await
+            {
+                stored.awaits_stamp = !fences.is_empty();
+                return Ok((stored, inventory));
+            }
+        }
+        Box::pin(self.load_current(owner, listed, fences)).await
+    }
+
+    /// Stamps the sequence number of a listed inventory.
+    ///
+    /// # Errors
+    /// Fails if a request fails, or if an earlier holder has written the inventory since the list. The caller must then read it again.
+    pub(crate) async fn stamp(
+        &self,
+        stored: &mut StoredInventory,
+        fences: &[Fence],
+    ) -> Result<(), Fault> {
+        for page in &stored.pages {
+            self.config.stamp(&page.sequence_key, fences).await?;
+            if self.read_recorded(&page.sequence_key).await? != page.recorded {
+                return Err(page.conflict());
+            }
+        }
+        stored.awaits_stamp = false;
+        Ok(())
+    }
+
+    /// Reads the sequence numbers whose keys have this prefix.
+    pub(super) async fn numbers(&self, prefix: &str) -> Result<Numbers, Fault> {
+        let found = self.config.scan(prefix).await?.into_iter();
+        Ok(found
+            .filter_map(|(key, number)| Some((key, number.parse().ok()?)))
+            .collect())
+    }
+
+    async fn load_current(
+        &self,
+        owner: &SetOwner,
+        listed: Option<Box<ListedPage>>,
+        fences: &[Fence],
+    ) -> Result<LoadedInventory, Fault> {
+        let key = self.sequence_key(owner, 0);
+        self.config.stamp(&key, fences).await?;
+        let numbers = self.numbers(&key).await?;
+        let mut head = self.numbered_page(owner, 0, &numbers);
+        let mut found = None;
+        if let Some(listed) = listed.filter(|listed| listed.page.spec.sequence == head.recorded) {
+            // Only the server's current page can prove damage.
+            found = self.verify_page(&mut head, listed.page).await.ok();
+        }
+        if found.is_none() {
+            found = self.read_page(&mut head).await?;
+        }
+        match found {
+            Some(found) => self.open(owner, head, found, &numbers).await,
+            None if numbers.is_empty() => Ok((self.unsaved(owner), Inventory::new())),
+            None => Err(head.damaged("is missing")),
+        }
+    }
+
+    fn numbered_page(&self, owner: &SetOwner, index: usize, numbers: &Numbers) -> Page {
+        let mut page = self.page(&self.name_of(owner), owner, index);
+        page.recorded = numbers.get(&page.sequence_key).copied().unwrap_or(0);
+        page
+    }
+
+    /// Returns the inventory with this verified first page. Reads the other pages.
+    async fn open(
+        &self,
+        owner: &SetOwner,
+        head: Page,
+        found: ObjectSet,
+        numbers: &Numbers,
+    ) -> Result<LoadedInventory, Fault> {
+        let (mut stored, mut inventory) = (self.unsaved(owner), Inventory::new());
+        let spec = found.spec;
+        if spec.owner.uid != owner.uid || spec.configurator.uid != self.configurator.uid {
+            return Err(head.damaged("belongs to another owner or Configurator"));
+        }
+        stored.termination_policy = spec.termination_policy;
+        stored.version = spec.version;
+        stored.has_history = spec.has_history;
+        let key = self.key.get().await?;
+        let origin = self.origins.of(&owner.uid);
+        let pre_terminate = PreTerminate::open(key, &origin.uid, spec.pre_terminate, spec.sent);
+        stored.pre_terminate = pre_terminate.ok_or_else(|| head.damaged("cannot be read"))?;
+        stored.status = found.status;
+        stored.completions.read(&found.metadata);
+        stored.receipts.read(&found.metadata);
+        stored.pages = vec![head];
+        inventory.extend(spec.members.iter().map(read_member));
+        if spec.pages > 1 {
+            stored.distribution.track(0, inventory.keys());
+        }
+        for index in 1..usize::try_from(spec.pages).unwrap_or(1) {
+            let mut page = self.numbered_page(owner, index, numbers);
+            let found = self.read_page(&mut page).await?;
+            if let Some(found) = &found {
+                stored.completions.read(&found.metadata);
+                stored.receipts.read(&found.metadata);
+            }
+            stored.pages.push(page);
+            let members = found.map(|found| found.spec.members).unwrap_or_default();
+            let members: Vec<(MemberKey, Member)> = members.iter().map(read_member).collect();
+            let keys = members.iter().map(|(key, _)| key);
+            stored.distribution.track(index, keys);
+            inventory.extend(members);
+        }
+        Ok((stored, inventory))
+    }
+}

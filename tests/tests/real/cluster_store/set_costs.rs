@@ -1,0 +1,190 @@
+//! The requests of a set with a cache and conditions, on a host with shards.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::Result;
+use configurator_host::resource::object_set::ObjectSet;
+use configurator_host::sinks::configstore::ConfigStore as _;
+use configurator_tests::world::{World, apply};
+use expect_test::expect;
+use k8s_openapi::api::core::v1::ConfigMap;
+use kube::{Api, ResourceExt as _};
+use serde_json::{Value, json};
+
+use super::hosts::{Site, settle};
+use crate::savings::tap::Tap;
+
+const OWNERS: usize = 10;
+
+struct Operator {
+    site: Site,
+    tap: Tap,
+}
+
+impl Operator {
+    async fn open() -> Result<Self> {
+        let spec = json!({
+            "capabilities": null, "manages": [{"apiVersion": "v1", "kind": "ConfigMap"}], "statusConditions": true,
+            "parameters": {"root": {"requests": null, "desiredAt": "/spec/set"}},
+        });
+        let (mut site, tap) = (Site::open(&spec).await?, Tap::default());
+        site.servers.cluster = tap.in_front_of(site.wire.direct.clone()).into();
+        Ok(Self { site, tap })
+    }
+
+    /// Gives an owner one ConfigMap for each text.
+    async fn apply(&self, owner: usize, texts: &[&str]) -> Result<()> {
+        let entries = Vec::from_iter(texts.iter().enumerate().map(|(index, text)| {
+            let name = format!("o{owner}-{index}");
+            json!({"name": name, "object": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": {"text": text}}})
+        }));
+        let metadata = json!({"name": format!("o{owner}"), "namespace": "default"});
+        let spec = json!({"set": json!({"entries": entries}).to_string()});
+        let thing = json!({"apiVersion": "example.org/v1", "kind": "Thing", "metadata": metadata, "spec": spec});
+        apply(&self.site.wire.direct, &thing).await
+    }
+
+    /// Changes all owners, and returns what that costs.
+    async fn change(&self, world: &World, texts: &[&str]) -> Result<String> {
+        self.take_costs();
+        for owner in 0..OWNERS {
+            self.apply(owner, texts).await?;
+        }
+        settle(world).await?;
+        let costs = self.take_costs();
+        for thing in self.site.things.api.list(&Default::default()).await? {
+            let status = &thing.data["status"];
+            assert_eq!(status["conditions"][0]["status"], "True", "{status}");
+            assert_eq!(
+                status["observedGeneration"],
+                json!(thing.metadata.generation)
+            );
+            let set = self.set_of(&thing.name_any()).await?;
+            assert_eq!(
+                Some(set.status.unwrap().owner_generation),
+                thing.metadata.generation
+            );
+        }
+        Ok(costs)
+    }
+
+    /// Returns the requests for each owner since the last call. The division drops those that the host sends once.
+    fn take_costs(&self) -> String {
+        let (reads, writes) = self.site.wire.take_counts();
+        let mut counts = BTreeMap::from([
+            ("read records".to_owned(), reads),
+            ("write records".to_owned(), writes),
+        ]);
+        for request in self.tap.take() {
+            let kind = request.split('/').next().unwrap();
+            let part = if request.ends_with("/status") {
+                "/status"
+            } else {
+                ""
+            };
+            *counts.entry(format!("{kind}{part}")).or_default() += 1;
+        }
+        counts.retain(|_, count| *count >= OWNERS);
+        Vec::from_iter(
+            counts
+                .iter()
+                .map(|(request, count)| format!("{} {request}", count / OWNERS)),
+        )
+        .join(", ")
+    }
+
+    async fn set_of(&self, owner: &str) -> Result<ObjectSet> {
+        let api: Api<ObjectSet> = Api::default_namespaced(self.site.wire.direct.clone());
+        let mut all = api.list(&Default::default()).await?.into_iter();
+        Ok(all.find(|set| set.spec.owner.name == owner).unwrap())
+    }
+
+    async fn text_of(&self, member: &str) -> Result<Value> {
+        let api: Api<ConfigMap> = Api::default_namespaced(self.site.wire.direct.clone());
+        Ok(json!(api.get(member).await?.data)["text"].take())
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn each_stage_of_a_set_costs_the_published_requests() -> Result<()> {
+    let operator = Operator::open().await?;
+    let world = operator.site.start().await?;
+    let mut costs = format!(
+        "new: {}\n",
+        operator.change(&world, &["1", "1", "1"]).await?
+    );
+    let before = operator.set_of("o0").await?;
+    assert!(json!(before).to_string().len() < 2600, "{}", json!(before));
+    costs += &format!(
+        "value: {}\n",
+        operator.change(&world, &["2", "1", "1"]).await?
+    );
+    tokio::time::sleep(Duration::from_secs(70)).await;
+    assert_eq!(
+        world.metric_sum("configurator_idle_sets", ""),
+        OWNERS as u64
+    );
+    costs += &format!(
+        "value of an idle set: {}\n",
+        operator.change(&world, &["3", "1", "1"]).await?
+    );
+    assert_eq!(operator.set_of("o0").await?.spec, before.spec);
+    world.stop().await?;
+    operator.take_costs();
+    let world = operator.site.start().await?;
+    let restart = operator.take_costs();
+    assert_eq!(restart, "");
+    costs += &format!(
+        "first value after a restart: {}\n",
+        operator.change(&world, &["4", "1", "1"]).await?
+    );
+    costs += &format!(
+        "one more member: {}\n",
+        operator.change(&world, &["4", "1", "1", "1"]).await?
+    );
+    assert_eq!(
+        operator.set_of("o0").await?.spec.version,
+        before.spec.version + 1
+    );
+    expect![[r#""#]].assert_eq(&costs);
+    world.stop().await
+}
+
+/// The lists of a restart must not hide a reverted inventory, nor one that an earlier holder writes after them.
+#[tokio::test(start_paused = true)]
+async fn a_listed_inventory_is_checked_like_any_other() -> Result<()> {
+    let operator = Operator::open().await?;
+    let world = operator.site.start().await?;
+    operator.change(&world, &["1"]).await?;
+    let mut reverted = operator.set_of("o0").await?;
+    operator.change(&world, &["1", "1"]).await?;
+    world.stop().await?;
+    let api: Api<ObjectSet> = Api::default_namespaced(operator.site.wire.direct.clone());
+    reverted.metadata.resource_version = operator.set_of("o0").await?.resource_version();
+    api.replace(&reverted.name_any(), &Default::default(), &reverted)
+        .await?;
+
+    let world = operator.site.start_unsettled().await?;
+    tokio::time::sleep(Duration::from_secs(4)).await;
+    let late = format!(
+        "sets/things/{}",
+        operator.set_of("o1").await?.spec.owner.uid
+    );
+    let records = operator.site.wire.another().records();
+    records.write(super::wire::put(&late, "3"), &[]).await?;
+    for owner in 0..3 {
+        operator.apply(owner, &["2", "1"]).await?;
+    }
+    tokio::time::sleep(Duration::from_secs(30)).await;
+    for owner in ["o0", "o1"] {
+        let status = operator.site.things.api.get(owner).await?.data["status"].to_string();
+        assert!(
+            status.contains("but the config store has recorded"),
+            "{status}"
+        );
+        assert_eq!(operator.text_of(&format!("{owner}-0")).await?, "1");
+    }
+    assert_eq!(operator.text_of("o2-0").await?, "2");
+    world.stop().await
+}
