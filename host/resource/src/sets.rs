@@ -34,8 +34,8 @@ pub struct SetsSpec {
     #[schemars(range(min = 1))]
     pub max_watches: u32,
     /// The idle timeout of a complete set, which has only ready entries and no members left to delete. After this time without events, the
-    /// host keeps only a summary of the set in memory. A later change to a member costs one extra read of the set's ObjectSet. The minimum
-    /// is `1s`.
+    /// host keeps only a summary of the set in memory. A later change then reads the set's ObjectSet again, unless the set has at most 32
+    /// members and `cache.reads` is on. The minimum is `1s`.
     #[serde(default = "default_idle_after")]
     #[serde(deserialize_with = "crate::duration::required")]
     #[schemars(regex(pattern = crate::duration::PATTERN))]

@@ -202,6 +202,17 @@ impl Driver {
                 }
             }
         }
+        if self.context.sets.is_some()
+            && let Err(fault) = Box::pin(
+                self.context
+                    .take_back_set(&self.run, self.permit.as_deref()),
+            )
+            .await
+        {
+            self.recording = None;
+            let reaction = fault.kind.reaction();
+            step = Step::Finish(self.run.restart(host_failure(fault, reaction)));
+        }
         let end = run_steps(&mut self, step).await;
         self.end(end).await
     }

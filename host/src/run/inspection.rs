@@ -33,6 +33,11 @@ impl RunContext {
             .collect();
         let jobs = (&self.background, owner_of(&run.configurator().limits));
         let (redactor, _) = Arc::new(Redactor::default()).with(jobs, known).await;
+        if let Err(fault) = self.take_back_set(&run, permit).await {
+            return Err(redactor
+                .pass(Failure::of_request("desired", fault))
+                .into_inner());
+        }
         match self.set_run(&run, &responses, permit, &redactor) {
             Some(set_run) => set_run
                 .inspect(why)

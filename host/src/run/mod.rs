@@ -15,4 +15,5 @@ pub(crate) mod progress;
 mod sending;
 pub(crate) mod slots;
 pub(crate) mod steps;
+mod succession;
 pub(crate) mod turn;

@@ -58,9 +58,6 @@ impl<'a> Abandonment<'a> {
         let teardown = self.run.configurator().teardown();
         let awaits_successor = teardown.is_some_and(|teardown| teardown.awaits_successor)
             && reason_of(&member.object.to_value()).is_none();
-        if !awaits_successor {
-            self.storage.forget_kept(&owner).await?;
-        }
         let TakenSet { live, inbox, .. } = self.sets.take(&member.key, &member.uid);
         let loaded = match live {
             Some(cached) => Ok(cached),
@@ -100,10 +97,14 @@ impl<'a> Abandonment<'a> {
         }
         self.storage.wait_for_permit().await;
         self.storage.discard(&owner).await?;
+        let outlook = match awaits_successor {
+            true => "; a Configurator with the same name takes them back",
+            false => "",
+        };
         self.events.emit(HostEvent::warning(
             self.events.subject(member),
             "SetAbandoned",
-            format!("the set is abandoned, and no member was deleted ({reason}): {marks_outcome}"),
+            format!("the set is abandoned, and no member was deleted ({reason}): {marks_outcome}{outlook}"),
         ));
         Ok(())
     }

@@ -122,9 +122,11 @@ impl<'a> MemberReader<'a> {
             Some(cached) => object_in(&cached),
             None => self.actions.read((key, &kind)).await?,
         };
+        let releaser = MemberRequests { run: self.run }.releaser();
         let Some(mut object) = object.filter(|object| {
             member.uid.as_deref() == Some(text(object, "/metadata/uid"))
                 || matches!(member.set.owner_of(object), MemberOwner::ThisSet { .. })
+                || releaser.is_some_and(|set| set.has_released(object))
         }) else {
             return Ok(None);
         };

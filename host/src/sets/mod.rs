@@ -88,6 +88,11 @@ fn ignored_paths(entry: &DesiredEntry) -> Projection {
     Projection::parse(&entry.ignored_paths).unwrap_or_default()
 }
 
+/// Returns whether the policy `DoNotTerminate` holds up the deletion of a set's owner.
+pub(crate) fn refuses_termination(set: &crate::resource::object_set::ObjectSet) -> bool {
+    set.status.as_ref().and_then(states::State::of) == Some(states::State::Kept)
+}
+
 /// Returns whether a Helm chart is the module of a run.
 fn is_chart(run: &configurator_core::run::Run) -> bool {
     let module = run.module().get::<configurator_guest::module::Module>();

@@ -14,6 +14,7 @@ use configurator_core::fault::Fault;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::lifecycle::SetFacts;
 use configurator_core::request::ObjectRef;
+use configurator_core::run::{Run, RunMember};
 use configurator_core::time::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value;
@@ -24,6 +25,7 @@ use super::inventory::InventoryStore;
 use super::kinds::ServedKinds;
 use super::live::LiveSet;
 use super::member_cache::MemberCache;
+use super::owner::inventory_owner;
 use super::snapshot::ReadSource;
 use super::states::State;
 use super::stores::Stores;
@@ -31,6 +33,7 @@ use super::watched_kinds::{WatchedKind, WatchedKinds};
 use crate::records::part::Part;
 use crate::records::seal::HostKey;
 use crate::resource::object_set::SetOwner;
+use crate::sinks::configstore::Fence;
 use crate::telemetry::metrics::{SetCounts, SetMetrics};
 use crate::watching::informers::Budget;
 use crate::watching::watched::LazyObject;
@@ -286,6 +289,28 @@ impl Sets {
     /// Fails if the API request fails.
     pub(crate) async fn has_inventory(&self, owner: &ObjectRef, uid: &str) -> Result<bool, Fault> {
         self.inventories.exists(&identity(owner, uid)).await
+    }
+
+    /// Returns whether an earlier Configurator with the same name has kept the set of an owner, and this host has yet to take it back.
+    pub(crate) async fn has_kept(&self, uid: &str) -> Result<bool, Fault> {
+        self.inventories.has_kept(uid).await
+    }
+
+    /// Starts the inventory of a run's owner with the members that were kept. The owner must have its finalizer.
+    pub(crate) async fn take_back(
+        &self,
+        run: &Run,
+        owner: &RunMember,
+        fences: &[Fence],
+    ) -> Result<(), Fault> {
+        if self
+            .inventories
+            .take_back(&inventory_owner(run, owner), fences)
+            .await?
+        {
+            self.forget(&owner.uid);
+        }
+        Ok(())
     }
 
     /// Returns whether an owner has left the selection, and its cleanup has succeeded since.

@@ -4,12 +4,9 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use configurator_core::fault::Fault;
-use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::graph::member::Inventory;
 use configurator_core::graph::members::Members;
-use configurator_core::layers::Write;
 
-use super::containers::record_of;
 use super::context::SetContext;
 use super::inventory::LoadedInventory;
 use super::live::LiveSet;
@@ -76,46 +73,8 @@ impl<'a> SetStorage<'a> {
     /// Stores the members of a set for the successor of its Configurator.
     pub(super) async fn keep(&self, set: &LiveSet) -> Result<(), Fault> {
         self.wait_for_permit().await;
-        let (owner, fences) = (&set.stored.owner.uid, Permit::fences_of(self.permit));
-        self.sets
-            .inventories
-            .keep(owner, &set.members, fences)
-            .await
-    }
-
-    /// Starts the inventory of a new set with the members that a predecessor has kept.
-    pub(super) async fn take_back(
-        &self,
-        set: &mut LiveSet,
-        policy: TerminationPolicy,
-    ) -> Result<(), Fault> {
-        let kept = self.sets.inventories.kept(&set.stored.owner.uid).await?;
-        if kept.is_empty() {
-            return Ok(());
-        }
-        // Such a record would keep the member's Namespace from being deleted.
-        let mut outdated = Vec::new();
-        for (key, member) in kept {
-            if !set.members.retains(&key, &member, policy) {
-                outdated.push(Write::Delete(record_of(&key)));
-            }
-            set.invalidate(&key);
-            set.members.get_mut(&key).member = Some(member);
-        }
-        if self.is_preview {
-            return Ok(());
-        }
-        self.wait_for_permit().await;
-        let fences = Permit::fences_of(self.permit);
-        self.sets.stores.config.write(outdated, fences).await?;
-        self.save(set).await?;
-        self.forget_kept(&set.stored.owner).await
-    }
-
-    /// Gives up the members that a predecessor has kept.
-    pub(super) async fn forget_kept(&self, owner: &SetOwner) -> Result<(), Fault> {
-        let fences = Permit::fences_of(self.permit);
-        self.sets.inventories.forget_kept(&owner.uid, fences).await
+        let (inventories, fences) = (&self.sets.inventories, Permit::fences_of(self.permit));
+        inventories.keep(&set.stored, &set.members, fences).await
     }
 
     pub(super) async fn save(&self, set: &mut LiveSet) -> Result<(), Fault> {

@@ -101,6 +101,28 @@ fn a_read_is_followed_or_named() -> Result<()> {
 }
 
 #[test]
+fn a_handler_reads_its_members_after_a_reinstallation() -> Result<()> {
+    let body = "old = cluster.member('a')\nreturn desired(a=config_map('a', since=old['data']['since'] if old else namespace['metadata']['labels']['now']))";
+    let operator = Operator::python(MANAGES, body)?;
+    let file = operator.0.path().join("configurator.yaml");
+    let manifest = fs::read_to_string(&file)?
+        .lines()
+        .last()
+        .unwrap()
+        .to_owned();
+    fs::write(&file, &manifest)?;
+    let shop = |now: &str| json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop", "labels": {"now": now}}});
+    let deleted = json!({"apiVersion": "configurator.dev/v1alpha1", "kind": "ClusterConfigurator", "name": "a"});
+    let scenario = json!({
+        "objects": [shop("first")],
+        "steps": [{"delete": deleted}, {"wait": "1m"}, {"apply": shop("second")}, {"apply": serde_json::from_str::<Value>(&manifest)?}],
+        "expect": {"objects": [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"namespace": "shop", "name": "a"}, "data": {"since": "first"}}]},
+    });
+    assert_prints(operator.simulate(&scenario.to_string())?, true, &[]);
+    Ok(())
+}
+
+#[test]
 fn rules_hold_only_in_the_namespace_of_the_object() -> Result<()> {
     let reads = |more: &str| format!("{MANAGES}, reads: [{{apiVersion: v1, kind: Secret{more}}}]");
     let body = |namespace: &str| format!("cluster.get(SECRET, '{namespace}', 'a')\n{GREETS}");

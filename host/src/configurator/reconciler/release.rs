@@ -279,6 +279,9 @@ impl Reconciler {
                 "it stays until their owners are deleted, or spec.deletion.sets is Delete or Orphan"
             }
             SetsDeletionSpec::Delete => "it stays until their members are deleted",
+            SetsDeletionSpec::Keep if crate::sets::refuses_termination(set) => {
+                "that owner is being deleted under the policy DoNotTerminate; change the policy, or abandon the set"
+            }
             SetsDeletionSpec::Orphan | SetsDeletionSpec::Keep => {
                 "it stays until the host has released their members"
             }

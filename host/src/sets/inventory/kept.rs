@@ -1,40 +1,40 @@
-//! The members that a deleted Configurator keeps for its successor with the same name.
+//! The inventories that a deleted Configurator keeps for its successor with the same name.
 //!
 //! An inventory ends with its Configurator, so the config store holds a copy of its pages under
-//! `retained/_kept/CONFIGURATOR/OWNER_UID/PAGE`. The successor's inventory starts from that copy. It then knows the members that its handler
-//! no longer returns. The copy alone deletes no object: that also takes [the note](configurator_core::desired::released) on the object.
+//! `retained/_kept/CONFIGURATOR/OWNER_UID/PAGE`. The successor's inventory starts from that copy, before any handler runs. The copy alone
+//! deletes no object: that also takes [the note](configurator_core::desired::released) on the object.
 
 use std::collections::BTreeSet;
 
+use configurator_core::desired::Termination;
 use configurator_core::fault::Fault;
-use configurator_core::graph::member::{Member, MemberKey};
+use configurator_core::graph::deletion::TerminationPolicy;
+use configurator_core::graph::member::{Inventory, Member};
 use configurator_core::graph::members::Members;
+use configurator_core::graph::removal::is_retained;
 use configurator_core::layers::Write;
 use configurator_core::request::ObjectRef;
-use serde::{Deserialize, Serialize};
+use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
-use super::InventoryStore;
 use super::member::{member_spec, read_member};
 use super::pages::PAGE_SIZE;
-use crate::resource::object_set::MemberSpec;
+use super::{InventoryStore, StoredInventory};
+use crate::resource::object_set::{MemberSpec, ObjectSet, ObjectSetSpec, SetOwner};
 use crate::resource::segment_of;
-use crate::sets::containers::PREFIX;
+use crate::sets::containers::{PREFIX, record_of};
 use crate::sets::faults::invalid;
+use crate::sets::policy::policy_text;
+use crate::sets::pre_terminate::PreTerminate;
 use crate::sinks::configstore::{Fence, segments_below};
 
 /// The copies of one Configurator's name.
 pub(super) struct KeptSets {
     prefix: String,
-    /// The uids of the owners that have a copy. A predecessor is gone before its successor exists, so one scan finds them all.
-    owners: OnceCell<BTreeSet<String>>,
-}
-
-#[derive(Serialize, Deserialize)]
-struct KeptPage {
-    /// The uid of the deleted Configurator.
-    by: String,
-    members: Vec<MemberSpec>,
+    /// The uids of the owners that may have a copy. A predecessor is gone before its successor exists, so one scan finds them all.
+    owners: OnceCell<Mutex<BTreeSet<String>>>,
+    /// The steps of one machine may start together.
+    turn: tokio::sync::Mutex<()>,
 }
 
 impl KeptSets {
@@ -43,6 +43,7 @@ impl KeptSets {
             // No namespace starts with `_`.
             prefix: format!("{PREFIX}_kept/{}/", segment_of(configurator)),
             owners: OnceCell::new(),
+            turn: tokio::sync::Mutex::default(),
         }
     }
 
@@ -56,7 +57,7 @@ pub(in crate::sets) fn is_unmarked(member: Option<&Member>) -> bool {
     member.is_some_and(|member| member.uid.as_deref() == Some(""))
 }
 
-fn read_page(key: &str, text: &str) -> Result<KeptPage, Fault> {
+fn read_page(key: &str, text: &str) -> Result<ObjectSet, Fault> {
     serde_json::from_str(text).map_err(|error| {
         invalid(format!(
             "the record {key} of the members that an earlier Configurator has kept cannot be read: {error}; delete it to continue without them"
@@ -65,17 +66,18 @@ fn read_page(key: &str, text: &str) -> Result<KeptPage, Fault> {
 }
 
 impl InventoryStore {
-    /// Stores the copy of an owner's inventory. A repeated call changes nothing, because the inventory may have lost members by then.
+    /// Stores the copy of an inventory. A repeated call changes nothing, because the inventory may have lost members by then.
     pub(in crate::sets) async fn keep(
         &self,
-        owner: &str,
+        stored: &StoredInventory,
         members: &Members,
         fences: &[Fence],
     ) -> Result<(), Fault> {
-        let (prefix, by) = (self.kept.prefix_of(owner), &self.configurator.uid);
+        let prefix = self.kept.prefix_of(&stored.owner.uid);
         let first = format!("{prefix}0");
         if let Some(text) = self.config.get(&first).await?
-            && read_page(&first, &text).is_ok_and(|page| page.by == *by)
+            && read_page(&first, &text)
+                .is_ok_and(|page| page.spec.configurator == self.configurator)
         {
             return Ok(());
         }
@@ -84,17 +86,29 @@ impl InventoryStore {
             .filter(|(key, member)| key.partition().is_none() || member.uid.is_some());
         let all = Vec::from_iter(own.map(|(key, member)| MemberSpec {
             uid: key.partition().map(|_| String::new()),
-            removed_in: None,
             ..member_spec(key, member)
         }));
         let stale = Write::DeletePrefix(prefix.clone());
         self.config.write(vec![stale], fences).await?;
         // The first page comes last, and so proves that the copy is whole.
         for (index, members) in all.chunks(PAGE_SIZE).enumerate().rev() {
-            let page = KeptPage {
-                by: by.clone(),
+            let (pre_terminate, sent) = stored.pre_terminate.stored();
+            let spec = ObjectSetSpec {
+                owner: stored.owner.clone(),
+                configurator: self.configurator.clone(),
+                termination_policy: stored.termination_policy.clone(),
+                version: stored.version,
+                pages: 0,
                 members: members.to_vec(),
+                pre_terminate,
+                sent,
+                has_history: false,
+                sequence: 0,
+                seal: String::new(),
             };
+            let mut page = ObjectSet::new(&stored.object_set.name, spec);
+            stored.completions.write(&mut page);
+            stored.receipts.write(&mut page);
             let text = serde_json::to_string(&page).map_err(|error| invalid(error.to_string()))?;
             let write = Write::Put(format!("{prefix}{index}"), text);
             self.config.write(vec![write], fences).await?;
@@ -102,35 +116,77 @@ impl InventoryStore {
         Ok(())
     }
 
-    /// Returns the members that a predecessor has kept for an owner.
-    pub(in crate::sets) async fn kept(
-        &self,
-        owner: &str,
-    ) -> Result<Vec<(MemberKey, Member)>, Fault> {
-        let mut members = Vec::new();
-        if self.may_have_kept(owner).await? {
-            for (key, text) in self.config.scan(&self.kept.prefix_of(owner)).await? {
-                members.extend(read_page(&key, &text)?.members.iter().map(read_member));
-            }
-        }
-        Ok(members)
+    /// Returns whether a predecessor has kept the inventory of an owner, and this host has yet to take it back.
+    pub(in crate::sets) async fn has_kept(&self, owner: &str) -> Result<bool, Fault> {
+        let scan = || async {
+            let owners = Box::pin(segments_below(&*self.config, &self.kept.prefix));
+            owners.await.map(Mutex::new)
+        };
+        let owners = self.kept.owners.get_or_try_init(scan).await?;
+        Ok(owners.lock().contains(owner))
     }
 
-    /// Deletes the copy that a predecessor has stored for an owner.
-    pub(in crate::sets) async fn forget_kept(
+    /// Makes the copy the inventory of its owner, unless that has happened. Returns whether this call has done the work.
+    pub(in crate::sets) async fn take_back(
         &self,
-        owner: &str,
+        owner: &SetOwner,
+        fences: &[Fence],
+    ) -> Result<bool, Fault> {
+        let _turn = self.kept.turn.lock().await;
+        if !self.has_kept(&owner.uid).await? {
+            return Ok(false);
+        }
+        let prefix = self.kept.prefix_of(&owner.uid);
+        let pages = self.config.scan(&prefix).await?;
+        if !pages.is_empty() {
+            if !self.exists(owner).await? {
+                self.restore_copy(owner, &pages, fences).await?;
+            }
+            self.config
+                .write(vec![Write::DeletePrefix(prefix)], fences)
+                .await?;
+        }
+        if let Some(owners) = self.kept.owners.get() {
+            owners.lock().remove(&owner.uid);
+        }
+        Ok(true)
+    }
+
+    async fn restore_copy(
+        &self,
+        owner: &SetOwner,
+        pages: &[(String, String)],
         fences: &[Fence],
     ) -> Result<(), Fault> {
-        if !self.may_have_kept(owner).await? {
-            return Ok(());
+        let (mut stored, mut members) = (self.unsaved(owner), Inventory::new());
+        let (key, origin) = (self.key.get().await?, self.origins.of(&owner.uid));
+        for (name, text) in pages {
+            let ObjectSet { metadata, spec, .. } = read_page(name, text)?;
+            members.extend(spec.members.iter().map(read_member));
+            stored.completions.read(&metadata);
+            stored.receipts.read(&metadata);
+            (stored.version, stored.termination_policy) = (spec.version, spec.termination_policy);
+            match PreTerminate::open(key, &origin.uid, spec.pre_terminate, spec.sent) {
+                Some(requests) => stored.pre_terminate = requests,
+                // No member may go without these requests, until a handler returns them again.
+                None => {
+                    let policy = Termination::Policy(TerminationPolicy::DoNotTerminate);
+                    stored.termination_policy = policy_text(Some(&policy));
+                }
+            }
         }
-        let copy = Write::DeletePrefix(self.kept.prefix_of(owner));
-        self.config.write(vec![copy], fences).await
-    }
-
-    async fn may_have_kept(&self, owner: &str) -> Result<bool, Fault> {
-        let scanning = || Box::pin(segments_below(&*self.config, &self.kept.prefix));
-        Ok((self.kept.owners.get_or_try_init(scanning).await?).contains(owner))
+        for member in members.values() {
+            // No watch shows a member without its marks, so the set is not ready before a handler has returned it.
+            stored.receipts.update(&member.nonce, |receipt| {
+                receipt.expects.get_or_insert_default().is_pending = true;
+            });
+        }
+        // Such a record would keep the member's Namespace from being deleted.
+        let deleted = members.iter().filter(|(key, member)| {
+            !is_retained(key, member.facts.on_delete, TerminationPolicy::KeepVolumes)
+        });
+        let records = deleted.map(|(key, _)| Write::Delete(record_of(key)));
+        self.config.write(records.collect(), fences).await?;
+        self.save(&mut stored, members.iter(), None, fences).await
     }
 }

@@ -7,11 +7,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::configurator::SetOptions;
+use configurator_core::desired::DesiredEntry;
 use configurator_core::desired::history::History;
 use configurator_core::desired::marks;
 use configurator_core::digest::digest_of;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::field;
+use configurator_core::graph::entry::OnExisting;
 use configurator_core::graph::plan::Pruning;
 use configurator_core::run::{RunMember, SetOutcome, SetRequest};
 use serde_json::{Value, json};
@@ -199,13 +201,10 @@ impl SetRun<'_> {
                 self.storage.save(&mut set).await?;
             }
         }
-        if !set.stored.exists() {
-            Box::pin(self.storage.take_back(&mut set, policy)).await?;
-        }
         let Some(desired) = &set.desired else {
             return Err(unsupported("the set has no entries"));
         };
-        let (checked, change) = (desired.checked.clone(), change_of(desired));
+        let (checked, change) = (desired.checked.clone(), change_of(desired, &object));
         set.is_partial = request.is_partial;
         let keeps_members = self.context.is_canary || request.is_partial;
         let pruning = match keeps_members {
@@ -276,9 +275,25 @@ impl SetRun<'_> {
 }
 
 /// Returns the name with which users confirm the change that a set makes. The name is stable as long as the handler returns the same set.
-fn change_of(desired: &CompiledSet) -> String {
-    let digest = digest_of([desired.digest.as_bytes()]);
-    digest.chars().take(CHANGE_NAME_DIGITS).collect()
+/// The content of a `create-only` entry does not count, because it may be random.
+fn change_of(desired: &CompiledSet, owner: &Value) -> String {
+    let name = |digest: String| String::from_iter(digest.chars().take(CHANGE_NAME_DIGITS));
+    let whole = name(digest_of([desired.digest.as_bytes()]));
+    let is_created_once = |entry: &DesiredEntry| entry.on_existing == OnExisting::CreateOnly;
+    if marks::confirms(owner, &whole)
+        || !desired.members().any(|(entry, ..)| is_created_once(entry))
+    {
+        return whole;
+    }
+    let entries = desired.members().zip(&desired.entries);
+    let parts =
+        Vec::from_iter(
+            entries.map(|((entry, key, _), compiled)| match is_created_once(entry) {
+                true => key.to_string(),
+                false => compiled.digest.clone(),
+            }),
+        );
+    name(digest_of(parts.iter().map(String::as_bytes)))
 }
 
 /// Returns how many members the change with this name may delete.

@@ -1,8 +1,7 @@
 //! Gives an App a ConfigMap with its rendered template, a headless Service and a ServiceAccount.
 
-use configurator_sdk::cluster::desired;
 use configurator_sdk::kubernetes::CONFIG_MAP;
-use configurator_sdk::{Cluster, HandlerError, Output};
+use configurator_sdk::{Cluster, HandlerError, Output, desired};
 use serde::Deserialize;
 use serde_json::json;
 

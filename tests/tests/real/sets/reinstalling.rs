@@ -139,6 +139,56 @@ on_both!(
 );
 
 on_both!(
+    /// The set returns before any handler runs, with its policy.
+    a_successor_needs_no_set_to_take_over,
+    async |scene: Scene| {
+        scene.configure(shorten).await?;
+        scene.owner("web", json!([entry("a", "1")])).await?;
+        scene.owner_of_set("db", json!({"entries": [entry("b", "1")], "terminationPolicy": "DoNotTerminate"})).await?;
+        for owner in ["web", "db"] {
+            scene.until_state(owner, "Ready").await?;
+        }
+        uninstall(&scene).await?;
+        scene.configure(|manifest| {
+            shorten(manifest);
+            manifest["spec"]["parameters"] = json!({"root": {}});
+        }).await?;
+        for owner in ["web", "db"] {
+            scene.world.until("the set is back", || async { Ok(scene.object_set(owner).await?.is_some()) }).await?;
+            scene.delete_owner(owner).await?;
+        }
+        scene.until_gone("a").await?;
+        scene.until_state("db", "Kept").await?;
+        assert!(scene.config_map("b").await?.is_some());
+        delete_configurator(&scene).await?;
+        scene.annotate("db", "configurator.dev/abandon-set", Some("test")).await?;
+        until_configurator_is_gone(&scene).await?;
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    /// A new password in each run does not change the token of a prune.
+    a_create_only_value_keeps_a_confirmation_valid,
+    async |scene: Scene| {
+        let once = |text: &str| {
+            let mut once = entry("once", text);
+            once["onExisting"] = json!("createOnly");
+            once
+        };
+        let many = (0..10).map(|number| entry(&format!("m{number}"), "1"));
+        scene.owner("web", many.chain([once("1")]).collect()).await?;
+        scene.until_state("web", "Ready").await?;
+        scene.owner("web", json!([once("2")])).await?;
+        let request = scene.until_state("web", "Unconfirmed").await?.waiting_for;
+        scene.owner("web", json!([once("3")])).await?;
+        scene.annotate("web", "configurator.dev/confirm-prune", request.rsplit('"').nth(1)).await?;
+        scene.until_gone("m0").await?;
+        scene.world.stop().await
+    }
+);
+
+on_both!(
     /// `Orphan` gives the members up for good.
     orphans_stay_orphans,
     async |scene: Scene| {
