@@ -115,7 +115,7 @@ impl RunContext {
                         .apply_status(configurator, member, status, None, version)
                         .await
                     {
-                        Err(fault) if fault.status == Some(409) => {}
+                        Err(fault) if fault.kind == FaultKind::ResourceConflict => {}
                         written => return written,
                     }
                 }

@@ -18,6 +18,7 @@ use serde_json::Value;
 use super::actions::{MemberActions, object_in};
 use super::context::SetContext;
 use super::faults::invalid;
+use super::inventory::kept::is_unmarked;
 use super::live::LiveSet;
 use super::member_cache::CachedMembers;
 use super::owner::inventory_owner;
@@ -32,6 +33,8 @@ struct ListedMember {
     set: SetId,
     key: MemberKey,
     uid: Option<String>,
+    /// True if an earlier Configurator has kept the member, and the set has yet to take it back or to adopt its replacement.
+    is_kept: bool,
     /// The newest version that the set has seen.
     seen: Option<u64>,
 }
@@ -126,7 +129,11 @@ impl<'a> MemberReader<'a> {
         let Some(mut object) = object.filter(|object| {
             member.uid.as_deref() == Some(text(object, "/metadata/uid"))
                 || matches!(member.set.owner_of(object), MemberOwner::ThisSet { .. })
-                || releaser.is_some_and(|set| set.has_released(object))
+                || releaser.is_some_and(|set| {
+                    set.has_released(object)
+                        || member.is_kept
+                            && member.set.owner_for(object, set.owner) == MemberOwner::Unowned
+                })
         }) else {
             return Ok(None);
         };
@@ -194,6 +201,7 @@ fn find(set: &LiveSet, entries: &HashSet<&str>) -> HashMap<String, ListedMember>
                 set: set.id.clone(),
                 key: key.clone(),
                 uid: member.uid.clone(),
+                is_kept: is_unmarked(Some(member)),
                 seen: set.seen.get(key).and_then(|seen| seen.version),
             };
             found.insert(member.facts.entry.clone(), listed);

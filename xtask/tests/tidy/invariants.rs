@@ -555,8 +555,8 @@ fn no_sink_decides_to_retry() {
     }
     expect![[r#"
         host/sinks/src/blobs.rs: read
+        host/sinks/src/blobs.rs: map_all
         host/sinks/src/blobs/chunks.rs: append
-        host/sinks/src/blobs/requests.rs: list
         host/sinks/src/blobs/requests.rs: list_metadata
         host/sinks/src/blobs/requests.rs: put
         host/sinks/src/configstore/kubernetes.rs: update

@@ -52,7 +52,8 @@ impl KeptSets {
     }
 }
 
-/// Returns whether a key or a secret has come from a copy, and has not received the set's mark since. Without a mark, its uid is empty.
+/// Returns whether a member has come from a copy, and has not received the set's marks since. Its uid is empty, which proves nothing for
+/// an object. It is also the uid of a key or a secret without a mark.
 pub(in crate::sets) fn is_unmarked(member: Option<&Member>) -> bool {
     member.is_some_and(|member| member.uid.as_deref() == Some(""))
 }
@@ -81,11 +82,9 @@ impl InventoryStore {
         {
             return Ok(());
         }
-        // A key or a secret without a uid may belong to someone else.
-        let own = (members.inventory())
-            .filter(|(key, member)| key.partition().is_none() || member.uid.is_some());
-        let all = Vec::from_iter(own.map(|(key, member)| MemberSpec {
-            uid: key.partition().map(|_| String::new()),
+        let all = Vec::from_iter(members.inventory().map(|(key, member)| MemberSpec {
+            // A member without a uid may belong to someone else.
+            uid: member.uid.as_ref().map(|_| String::new()),
             ..member_spec(key, member)
         }));
         let stale = Write::DeletePrefix(prefix.clone());
@@ -176,8 +175,10 @@ impl InventoryStore {
             }
         }
         for member in members.values() {
-            // No watch shows a member without its marks, so the set is not ready before a handler has returned it.
             stored.receipts.update(&member.nonce, |receipt| {
+                // This is no restore, so a Job that a person has deleted runs again.
+                receipt.completed.take_if(|job| job.inventory.is_some());
+                // No watch shows a member without its marks, so the set is not ready before a handler has returned it.
                 receipt.expects.get_or_insert_default().is_pending = true;
             });
         }

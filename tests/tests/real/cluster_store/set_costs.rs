@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use super::hosts::{Site, settle};
 use crate::savings::tap::Tap;
 
-const OWNERS: usize = 10;
+const OWNERS: usize = 50;
 
 struct Operator {
     site: Site,

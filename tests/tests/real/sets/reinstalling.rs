@@ -168,6 +168,28 @@ on_both!(
 );
 
 on_both!(
+    /// A completed Job that a person deletes runs again, as it does without a reinstallation.
+    a_deleted_job_is_repaired,
+    async |scene: Scene| {
+        let pod = json!({"restartPolicy": "Never", "containers": [{"name": "a", "image": "a"}]});
+        let job = json!({"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "once"}, "spec": {"managedBy": "sets.example/test", "template": {"spec": pod}}});
+        scene.owner("web", json!([{"name": "once", "object": job}])).await?;
+        scene.until_state("web", "Progressing").await?;
+        let now = "2026-01-01T00:00:00Z";
+        let conditions = ["SuccessCriteriaMet", "Complete"].map(|name| json!({"type": name, "status": "True"}));
+        scene.set_status("batch/v1", "Job", "once", json!({"succeeded": 1, "startTime": now, "completionTime": now, "conditions": conditions})).await?;
+        scene.until_state("web", "Ready").await?;
+        set_deletion_policy(&scene, "Keep").await?;
+        uninstall(&scene).await?;
+        scene.api("batch/v1", "Job").await?.delete("once", &kube::api::DeleteParams::background()).await?;
+        scene.configure(|_| ()).await?;
+        scene.world.until("the Job is back", || async { Ok(scene.object("batch/v1", "Job", "once").await?.is_some()) }).await?;
+        scene.until_state("web", "Progressing").await?;
+        scene.world.stop().await
+    }
+);
+
+on_both!(
     /// A new password in each run does not change the token of a prune.
     a_create_only_value_keeps_a_confirmation_valid,
     async |scene: Scene| {
