@@ -451,11 +451,12 @@ spec:
                   sets:
                     description: |-
                       The action to take on the desired sets when you delete the Configurator itself. A desired set consists of the members (objects, keys
-                      and secrets) that the host maintains for one watched object, its owner. Defaults to `Block`, and to `Orphan` in the short form.
+                      and secrets) that the host maintains for one watched object, its owner. Defaults to `Block`, and to `Keep` in the short form.
                     enum:
                     - Block
                     - Delete
                     - Orphan
+                    - Keep
                     type: string
                   timeout:
                     description: |-
@@ -2321,8 +2322,8 @@ spec:
                     default: 60s
                     description: |-
                       The idle timeout of a complete set, which has only ready entries and no members left to delete. After this time without events, the
-                      host keeps only a summary of the set in memory. A later change to a member costs one extra read of the set's ObjectSet. The minimum
-                      is `1s`.
+                      host keeps only a summary of the set in memory. A later change then reads the set's ObjectSet again, unless the set has at most 32
+                      members and `cache.reads` is on. The minimum is `1s`.
                     pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                   maxEntries:
@@ -3996,11 +3997,12 @@ spec:
                   sets:
                     description: |-
                       The action to take on the desired sets when you delete the Configurator itself. A desired set consists of the members (objects, keys
-                      and secrets) that the host maintains for one watched object, its owner. Defaults to `Block`, and to `Orphan` in the short form.
+                      and secrets) that the host maintains for one watched object, its owner. Defaults to `Block`, and to `Keep` in the short form.
                     enum:
                     - Block
                     - Delete
                     - Orphan
+                    - Keep
                     type: string
                   timeout:
                     description: |-
@@ -5866,8 +5868,8 @@ spec:
                     default: 60s
                     description: |-
                       The idle timeout of a complete set, which has only ready entries and no members left to delete. After this time without events, the
-                      host keeps only a summary of the set in memory. A later change to a member costs one extra read of the set's ObjectSet. The minimum
-                      is `1s`.
+                      host keeps only a summary of the set in memory. A later change then reads the set's ObjectSet again, unless the set has at most 32
+                      members and `cache.reads` is on. The minimum is `1s`.
                     pattern: ^\+?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*0?$
                     type: string
                   maxEntries:
@@ -8601,7 +8603,9 @@ spec:
                   owner that starts with `$` or `.`.
                 type: string
               version:
-                description: The version of the set. It increases when the entries change.
+                description: >-
+                  The version of the set. It increases when a member comes or goes, or its entry
+                  gets another name, wave or `onDelete`.
                 format: int64
                 minimum: 0.0
                 type: integer

@@ -147,7 +147,13 @@ async fn each_stage_of_a_set_costs_the_published_requests() -> Result<()> {
         operator.set_of("o0").await?.spec.version,
         before.spec.version + 1
     );
-    expect![[r#""#]].assert_eq(&costs);
+    expect![[r#"
+        new: 3 patch configmaps, 1 patch things, 1 patch things/status, 1 post objectsets, 1 put objectsets, 1 read records, 1 write records
+        value: 1 patch configmaps, 1 patch things/status, 1 put objectsets
+        value of an idle set: 1 patch configmaps, 1 patch things/status, 1 put objectsets
+        first value after a restart: 1 patch configmaps, 1 patch things/status, 1 put objectsets, 3 read records, 1 write records
+        one more member: 1 patch configmaps, 1 patch things/status, 2 put objectsets, 1 write records
+    "#]].assert_eq(&costs);
     world.stop().await
 }
 
