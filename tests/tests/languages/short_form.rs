@@ -105,17 +105,18 @@ fn a_handler_reads_its_members_after_a_reinstallation() -> Result<()> {
     let body = "old = cluster.member('a')\nreturn desired(a=config_map('a', since=old['data']['since'] if old else namespace['metadata']['labels']['now']))";
     let operator = Operator::python(MANAGES, body)?;
     let file = operator.0.path().join("configurator.yaml");
-    let manifest = fs::read_to_string(&file)?
-        .lines()
-        .last()
-        .unwrap()
-        .to_owned();
-    fs::write(&file, &manifest)?;
+    let text = fs::read_to_string(&file)?;
+    let manifest: Value = serde_json::from_str(text.lines().last().unwrap())?;
+    // A scenario cannot delete its own Configurator, so that is one without objects.
+    let mut idle = manifest.clone();
+    idle["metadata"]["name"] = json!("idle");
+    idle["spec"]["watch"]["fieldSelector"] = json!("metadata.name=none");
+    fs::write(&file, idle.to_string())?;
     let shop = |now: &str| json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop", "labels": {"now": now}}});
     let deleted = json!({"apiVersion": "configurator.dev/v1alpha1", "kind": "ClusterConfigurator", "name": "a"});
     let scenario = json!({
-        "objects": [shop("first")],
-        "steps": [{"delete": deleted}, {"wait": "1m"}, {"apply": shop("second")}, {"apply": serde_json::from_str::<Value>(&manifest)?}],
+        "objects": [shop("first"), manifest],
+        "steps": [{"delete": deleted}, {"wait": "1m"}, {"apply": shop("second")}, {"apply": manifest}, {"wait": "1m"}],
         "expect": {"objects": [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"namespace": "shop", "name": "a"}, "data": {"since": "first"}}]},
     });
     assert_prints(operator.simulate(&scenario.to_string())?, true, &[]);
