@@ -102,7 +102,10 @@ fn a_read_is_followed_or_named() -> Result<()> {
 
 #[test]
 fn a_handler_reads_its_members_after_a_reinstallation() -> Result<()> {
-    let body = "old = cluster.member('a')\nreturn desired(a=config_map('a', since=old['data']['since'] if old else namespace['metadata']['labels']['now']))";
+    let body = "old = cluster.member('a')\n\
+        since = old['data']['since'] if old else namespace['metadata']['labels']['now']\n\
+        from configurator_sdk import OnExisting, desired_entry\n\
+        return Output().desired(desired_set(desired_entry('a', config_map('a', since=since), on_existing=OnExisting.ADOPT)))";
     let operator = Operator::python(MANAGES, body)?;
     let file = operator.0.path().join("configurator.yaml");
     let text = fs::read_to_string(&file)?;
@@ -114,12 +117,22 @@ fn a_handler_reads_its_members_after_a_reinstallation() -> Result<()> {
     fs::write(&file, idle.to_string())?;
     let shop = |now: &str| json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop", "labels": {"now": now}}});
     let deleted = json!({"apiVersion": "configurator.dev/v1alpha1", "kind": "ClusterConfigurator", "name": "a"});
-    let scenario = json!({
-        "objects": [shop("first"), manifest],
-        "steps": [{"delete": deleted}, {"wait": "1m"}, {"apply": shop("second")}, {"apply": manifest}, {"wait": "1m"}],
-        "expect": {"objects": [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"namespace": "shop", "name": "a"}, "data": {"since": "first"}}]},
-    });
-    assert_prints(operator.simulate(&scenario.to_string())?, true, &[]);
+    let member = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"namespace": "shop", "name": "a"}, "data": {"since": "first"}});
+    let restored = vec![
+        json!({"delete": {"apiVersion": "v1", "kind": "ConfigMap", "namespace": "shop", "name": "a"}}),
+        json!({"apply": member}),
+    ];
+    for meanwhile in [Vec::new(), restored] {
+        let before = vec![json!({"delete": deleted}), json!({"wait": "1m"})];
+        let after = vec![
+            json!({"apply": shop("second")}),
+            json!({"apply": manifest}),
+            json!({"wait": "1m"}),
+        ];
+        let steps = [before, meanwhile, after].concat();
+        let scenario = json!({"objects": [shop("first"), manifest], "steps": steps, "expect": {"objects": [member]}});
+        assert_prints(operator.simulate(&scenario.to_string())?, true, &[]);
+    }
     Ok(())
 }
 
