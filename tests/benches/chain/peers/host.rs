@@ -9,7 +9,6 @@ use configurator_host::objects;
 use configurator_tests::controlplane::ConnectionInfo;
 use configurator_tests::program::Program;
 use configurator_tests::{guests, world};
-use kube::ResourceExt as _;
 use kube::api::Patch;
 use serde_json::{Value, json};
 
@@ -105,10 +104,10 @@ async fn delete_configurators(info: &ConnectionInfo) -> Result<()> {
     )
     .await?;
     let all = Default::default();
-    // No host runs, and no object has a set between two rounds.
-    let release = Patch::Merge(json!({"metadata": {"finalizers": null}}));
-    for configurator in api.list(&all).await? {
-        api.patch(&configurator.name_any(), &Default::default(), &release)
+    // Only the Configurator `set` has a finalizer. No host runs, and no object has a set between two rounds.
+    if api.get_opt(Workload::Set.controller()).await?.is_some() {
+        let release = Patch::Merge(json!({"metadata": {"finalizers": null}}));
+        api.patch(Workload::Set.controller(), &Default::default(), &release)
             .await?;
     }
     api.delete_collection(&Default::default(), &all).await?;
