@@ -12,7 +12,7 @@ use configurator_core::plan::{Plan, PlannedAction};
 use configurator_core::request::SinkName;
 use configurator_core::result::{RequestResult, ResultEntry};
 use configurator_core::rounds::member_of;
-use configurator_core::run::Run;
+use configurator_core::run::{Run, RunMember};
 use serde_json::Value;
 
 use super::actions::{MemberActions, object_in};
@@ -75,16 +75,13 @@ impl<'a> MemberReader<'a> {
         if self.run.role() != Some(Role::Node) {
             self.sets.report_every_change();
             if !self.sets.contains(&owner.uid) {
-                // This registers the owner, so that `load` subscribes it before the first read.
+                // This registers the owner, so that its set subscribes before the first read.
                 self.sets.take(&owner.key, &owner.uid);
             }
         }
         let members = match self.sets.peek(&owner.uid, |set| find(set, &entries)) {
             Some(members) => members,
-            None => {
-                let set = self.storage.load(&inventory_owner(self.run, owner)).await?;
-                find(&set, &entries)
-            }
+            None => Box::pin(self.find_stored(owner, &entries)).await?,
         };
         let mut plan = plan.clone();
         let (mut size, limit) = (0, self.run.configurator().limits.input_size);
@@ -101,6 +98,26 @@ impl<'a> MemberReader<'a> {
             }
         }
         Ok(Some(plan))
+    }
+
+    /// Returns the members of these entries in a set that is not in memory as a whole.
+    async fn find_stored(
+        &self,
+        owner: &RunMember,
+        entries: &HashSet<&str>,
+    ) -> Result<HashMap<String, ListedMember>, Fault> {
+        if let Some(inventory) = self.sets.idle_inventory(&owner.uid) {
+            return Ok(find(&self.storage.reopen(inventory), entries));
+        }
+        let owner = inventory_owner(self.run, owner);
+        if let Some(listed) = self.sets.inventories.peek_listed(&owner).await {
+            let found = find(&self.storage.reopen(listed), entries);
+            // An earlier holder of the shard may have added a member since the list, so the list proves no absence.
+            if found.len() == entries.len() {
+                return Ok(found);
+            }
+        }
+        Ok(find(&*self.storage.load(&owner).await?, entries))
     }
 
     /// Returns `None` if the member is absent, or if a foreign object has its name.

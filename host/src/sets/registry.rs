@@ -21,7 +21,7 @@ use serde_json::Value;
 use tokio::sync::Notify;
 
 use super::idle::{CompletedInputs, IdleSet};
-use super::inventory::InventoryStore;
+use super::inventory::{InventoryStore, LoadedInventory};
 use super::kinds::ServedKinds;
 use super::live::LiveSet;
 use super::member_cache::MemberCache;
@@ -360,6 +360,14 @@ impl Sets {
         match &self.state().sets.get(uid)?.set {
             SetLocation::AtRest(set) => Some(inspect(set)),
             SetLocation::Idle(_) | SetLocation::InRun(_) => None,
+        }
+    }
+
+    /// Returns the inventory of an idle set, if it has kept it.
+    pub(super) fn idle_inventory(&self, uid: &str) -> Option<LoadedInventory> {
+        match &self.state().sets.get(uid)?.set {
+            SetLocation::Idle(set) => set.inventory.as_deref().cloned(),
+            SetLocation::AtRest(_) | SetLocation::InRun(_) => None,
         }
     }
 

@@ -41,21 +41,28 @@ impl InventoryStore {
         owner: &SetOwner,
         fences: &[Fence],
     ) -> Result<LoadedInventory, Fault> {
-        let is_whole = |listed: &ListedPage| {
-            listed.page.spec.pages <= 1 && listed.recorded == Some(listed.page.spec.sequence)
-        };
         let mut listed = self.prefetched(owner).await;
-        if let Some(whole) = listed.take_if(|listed| is_whole(listed)) {
-            let numbers = Numbers::from([(self.sequence_key(owner, 0), whole.page.spec.sequence)]);
-            let mut head = self.numbered_page(owner, 0, &numbers);
-            if let Ok(found) = self.verify_page(&mut head, whole.page).await
-                && let Ok((mut stored, inventory)) = self.open(owner, head, found, &numbers).await
-            {
-                stored.awaits_stamp = !fences.is_empty();
-                return Ok((stored, inventory));
-            }
+        if let Some(whole) = listed.take_if(|listed| listed.is_whole())
+            && let Some((mut stored, inventory)) = self.open_whole(owner, whole.page).await
+        {
+            stored.awaits_stamp = !fences.is_empty();
+            return Ok((stored, inventory));
         }
         Box::pin(self.load_current(owner, listed, fences)).await
+    }
+
+    /// Returns what [`load_listed`](Self::load_listed) would trust, and leaves it in the list. The caller must write nothing.
+    pub(crate) async fn peek_listed(&self, owner: &SetOwner) -> Option<LoadedInventory> {
+        let listed = self.peek_prefetched(owner).await;
+        let whole = listed.filter(|listed| listed.is_whole())?;
+        self.open_whole(owner, whole.page).await
+    }
+
+    async fn open_whole(&self, owner: &SetOwner, page: ObjectSet) -> Option<LoadedInventory> {
+        let numbers = Numbers::from([(self.sequence_key(owner, 0), page.spec.sequence)]);
+        let mut head = self.numbered_page(owner, 0, &numbers);
+        let found = self.verify_page(&mut head, page).await.ok()?;
+        self.open(owner, head, found, &numbers).await.ok()
     }
 
     /// Stamps the sequence number of a listed inventory.
@@ -124,7 +131,7 @@ impl InventoryStore {
         found: ObjectSet,
         numbers: &Numbers,
     ) -> Result<LoadedInventory, Fault> {
-        let (mut stored, mut inventory) = (self.unsaved(owner), Inventory::new());
+        let (mut stored, mut inventory) = (self.blank(owner), Inventory::new());
         let spec = found.spec;
         if spec.owner.uid != owner.uid || spec.configurator.uid != self.configurator.uid {
             return Err(head.damaged("belongs to another owner or Configurator"));

@@ -171,8 +171,13 @@ impl InventoryStore {
     /// Returns an inventory that is not stored yet. If the owner already has an inventory, the first [`save`](Self::save) fails with a
     /// conflict.
     pub(crate) fn unsaved(&self, owner: &SetOwner) -> StoredInventory {
+        let blank = self.blank(owner);
+        self.mark_used(&blank.object_set);
+        blank
+    }
+
+    fn blank(&self, owner: &SetOwner) -> StoredInventory {
         let object_set = self.name_of(owner);
-        self.mark_used(&object_set);
         StoredInventory {
             pages: vec![self.page(&object_set, owner, 0)],
             object_set,

@@ -200,7 +200,7 @@ impl InventoryStore {
             namespace: Some(page.object_set.namespace.clone()),
             uid: (!page.uid.is_empty()).then(|| page.uid.clone()),
             resource_version: page.resource_version.clone(),
-            // A page has one writer. One empty entry ends the tracking of its fields, which takes a quarter of its size.
+            // A page has one writer. One empty entry ends the tracking of its fields, which keeps it small.
             managed_fields: page
                 .resource_version
                 .as_ref()

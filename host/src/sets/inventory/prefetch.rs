@@ -38,6 +38,18 @@ pub(super) struct ListedPage {
     pub(super) recorded: Option<u64>,
 }
 
+impl ListedPage {
+    fn of(object: &CachedObject, recorded: Option<u64>) -> Option<Box<Self>> {
+        let page = object.json.as_ref()?.read().ok()?;
+        Some(Box::new(Self { page, recorded }))
+    }
+
+    /// Returns whether this is the only page, and has the recorded number.
+    pub(super) fn is_whole(&self) -> bool {
+        self.page.spec.pages <= 1 && self.recorded == Some(self.page.spec.sequence)
+    }
+}
+
 enum State {
     /// The list has not completed. The host has used these inventories.
     Pending(HashSet<ObjectRef>),
@@ -81,15 +93,29 @@ impl InventoryStore {
 
     /// Returns the first page of an inventory at its first use. `None` does not mean that it is absent.
     pub(super) async fn prefetched(&self, owner: &SetOwner) -> Option<Box<ListedPage>> {
+        let prefetch = self.completed_list().await?;
+        let recorded = prefetch.numbers.lock().remove(&self.sequence_key(owner, 0));
+        ListedPage::of(&*prefetch.take(&self.name_of(owner))?, recorded)
+    }
+
+    /// Works like [`prefetched`](Self::prefetched), but does not count as a use.
+    pub(super) async fn peek_prefetched(&self, owner: &SetOwner) -> Option<Box<ListedPage>> {
+        let prefetch = self.completed_list().await?;
+        let object = match &*prefetch.state.lock() {
+            State::Listed(unused) => unused.get(&self.name_of(owner))?.clone(),
+            State::Pending(_) => return None,
+        };
+        let numbers = prefetch.numbers.lock();
+        ListedPage::of(&object, numbers.get(&self.sequence_key(owner, 0)).copied())
+    }
+
+    async fn completed_list(&self) -> Option<Arc<Prefetch>> {
         let prefetch = self.prefetch.lock().clone()?;
         prefetch
             .listed
             .get_or_init(|| Box::pin(self.list(&prefetch)))
             .await;
-        let recorded = prefetch.numbers.lock().remove(&self.sequence_key(owner, 0));
-        let object = prefetch.take(&self.name_of(owner))?;
-        let page = object.json.as_ref()?.read().ok()?;
-        Some(Box::new(ListedPage { page, recorded }))
+        Some(prefetch)
     }
 
     /// Lists until a request fails or the budget is full.

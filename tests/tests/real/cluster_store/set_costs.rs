@@ -24,10 +24,15 @@ struct Operator {
 
 impl Operator {
     async fn open() -> Result<Self> {
-        let spec = json!({
+        Self::with(&json!({})).await
+    }
+
+    async fn with(fields: &Value) -> Result<Self> {
+        let mut spec = json!({
             "capabilities": null, "manages": [{"apiVersion": "v1", "kind": "ConfigMap"}], "statusConditions": true,
             "parameters": {"root": {"requests": null, "desiredAt": "/spec/set"}},
         });
+        json_patch::merge(&mut spec, fields);
         let (mut site, tap) = (Site::open(&spec).await?, Tap::default());
         site.servers.cluster = tap.in_front_of(site.wire.direct.clone()).into();
         Ok(Self { site, tap })
@@ -154,6 +159,28 @@ async fn each_stage_of_a_set_costs_the_published_requests() -> Result<()> {
         first value after a restart: 1 patch configmaps, 1 patch things/status, 1 put objectsets, 3 read records, 1 write records
         one more member: 1 patch configmaps, 1 patch things/status, 2 put objectsets, 1 write records
     "#]].assert_eq(&costs);
+    world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn reading_a_member_costs_no_request() -> Result<()> {
+    let member =
+        json!({"extension": "configurator.dev/member", "verb": "get", "target": "{name}-0"});
+    let read = json!({"reads": [{"name": "member", "extension": member}]});
+    let scripts = json!({"scripts": [read, {"desiredAt": "/spec/set"}]});
+    let phase = json!({"name": "root", "pipeline": [{"name": "root", "parameters": scripts}]});
+    let operator = Operator::with(&json!({"chain": {"phases": [phase]}})).await?;
+    let world = operator.site.start().await?;
+    operator.change(&world, &["1"]).await?;
+    tokio::time::sleep(Duration::from_secs(70)).await;
+    assert_eq!(
+        operator.change(&world, &["2"]).await?,
+        "1 patch configmaps, 1 patch things/status, 1 put objectsets"
+    );
+    world.stop().await?;
+    operator.take_costs();
+    let world = operator.site.start().await?;
+    assert_eq!(operator.take_costs(), "");
     world.stop().await
 }
 
