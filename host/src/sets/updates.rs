@@ -151,6 +151,9 @@ impl<'a> Update<'a> {
         }
         // A member that returns is no adoption: other managers keep their fields, and what changed meanwhile is drift.
         let (is_adopted, is_drift) = (is_adopted && !returns, is_drift || returns);
+        // Neither is the repair of a member that has only lost its label.
+        let is_adopted =
+            is_adopted && marks::annotation(&attempt.live, marks::NONCE) != Some(&self.entry.nonce);
         if !returns && self.is_unchanged(&attempt.live) {
             let has_drifted = !self
                 .drift(&self.desired(&attempt.live), &attempt.live)
@@ -161,7 +164,8 @@ impl<'a> Update<'a> {
                     ReadSource::Write,
                 ));
             }
-            attempt.keeps_admitted = true;
+            // After an adoption, the set owns the fields that others have changed, so they would pass for the work of admission.
+            attempt.keeps_admitted = !is_adopted;
         }
         if is_adopted
             || !returns

@@ -11,7 +11,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use configurator_core::backoff::doubled;
-use configurator_core::desired::marks::{self, CONFIGURATOR};
+use configurator_core::desired::marks::{self, CONFIGURATOR, SetId};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::MemberKey;
 use configurator_core::request::{ObjectRef, api_version};
@@ -302,17 +302,19 @@ impl MemberWatches {
                 }
                 sets.on_listed(watched, listed, now)
             }
-            Update::Applied(object) => observe(watched, object, sets, now).into_iter().collect(),
+            Update::Applied(mut object) => {
+                object.add_type_meta(
+                    &api_version(&watched.group, &watched.version),
+                    &watched.kind,
+                );
+                deliver(watched, object, MemberObservation::Watched, sets, now)
+            }
             Update::Deleted(object) => {
-                let key = key_of(watched, &object);
-                let id = object.label(marks::PART_OF);
-                let observation = match super::jobs::is_job(&key) {
-                    true => MemberObservation::DeletedJob(Box::new(object)),
-                    false => MemberObservation::Unselected,
+                let observation = match super::jobs::is_job(&key_of(watched, &object)) {
+                    true => MemberObservation::DeletedJob,
+                    false => |_| MemberObservation::Unselected,
                 };
-                id.and_then(|id| sets.observe(&id, key, observation, now))
-                    .into_iter()
-                    .collect()
+                deliver(watched, object, observation, sets, now)
             }
             Update::Failed(error) => {
                 self.on_error(watched.clone(), &error);
@@ -408,17 +410,29 @@ fn listings(watch: Watch<LazyObject>, options: &WatchOptions, rounds: u32) -> Ev
     listings.flatten().boxed()
 }
 
-fn observe(
+/// Passes an event to the sets that the marks of its object name, and returns the owners that need a run. The annotation names the set too,
+/// so that it notices when someone removes or changes the label.
+fn deliver(
     watched: &WatchedKind,
-    mut object: LazyObject,
+    object: LazyObject,
+    observation: fn(Box<LazyObject>) -> MemberObservation,
     sets: &Sets,
     now: Timestamp,
-) -> Option<ObjectRef> {
-    let key = key_of(watched, &object);
-    let id = object.label(marks::PART_OF)?;
-    let api_version = api_version(&watched.group, &watched.version);
-    object.add_type_meta(&api_version, &watched.kind);
-    sets.observe(&id, key, MemberObservation::Watched(Box::new(object)), now)
+) -> Vec<ObjectRef> {
+    let labeled = object.label(marks::PART_OF);
+    let annotated = object.annotation(marks::OBJECT_SET).split_once('/');
+    let annotated = annotated.map(|(namespace, name)| {
+        let (namespace, name) = (namespace.to_owned(), name.to_owned());
+        SetId::of(&ObjectRef { namespace, name })
+    });
+    let other = annotated.filter(|id| Some(id.as_str()) != labeled.as_deref());
+    let observe = |id: &str, object: LazyObject| {
+        let key = key_of(watched, &object);
+        sets.observe(id, key, observation(Box::new(object)), now)
+    };
+    let mut owners = Vec::from_iter(other.and_then(|id| observe(id.as_str(), object.clone())));
+    owners.extend(labeled.and_then(|id| observe(&id, object)));
+    owners
 }
 
 fn key_of(watched: &WatchedKind, object: &LazyObject) -> MemberKey {

@@ -215,6 +215,20 @@ impl InventoryStore {
         Ok(found.is_some())
     }
 
+    /// Fails with a conflict unless the server still has this version of the inventory.
+    pub(super) async fn check_current(&self, stored: &StoredInventory) -> Result<(), Fault> {
+        for page in &stored.pages {
+            let name = &page.object_set;
+            let found = self.api(&name.namespace).get_metadata_opt(&name.name).await;
+            let found =
+                found.map_err(|error| fault_of(&format!("the ObjectSet {name}"), false, &error))?;
+            if found.and_then(|found| found.metadata.resource_version) != page.resource_version {
+                return Err(page.conflict());
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the status of an owner's set, if it has one.
     pub(super) async fn status(&self, owner: &SetOwner) -> Result<Option<ObjectSetStatus>, Fault> {
         let object_set = self.name_of(owner);

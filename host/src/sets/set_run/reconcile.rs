@@ -148,6 +148,7 @@ impl SetRun<'_> {
             mut idle,
             inbox,
         } = sets.take(&member.key, &member.uid);
+        let is_remembered = idle.as_ref().is_some_and(|idle| idle.inventory.is_some());
         let mut set = match live {
             Some(live) => live,
             // The first write creates the inventory and fails if it exists, so the host needs no read.
@@ -183,6 +184,10 @@ impl SetRun<'_> {
             pre_terminate::check(run, self.context.redactor, &request.set.pre_terminate)?;
             // The version orders the prunes, so a changed value needs no new one.
             if !set.members.has_records_of(&desired.checked.graph) {
+                // Nothing watches an inventory, so one that has been idle must not decide a prune unchecked.
+                if is_remembered {
+                    sets.inventories.check_current(&set.stored).await?;
+                }
                 set.stored.version += 1;
             }
             set.set_desired(desired);

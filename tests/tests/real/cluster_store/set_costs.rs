@@ -221,3 +221,27 @@ async fn a_listed_inventory_is_checked_like_any_other() -> Result<()> {
     assert_eq!(operator.text_of("o2-0").await?, "2");
     world.stop().await
 }
+
+#[tokio::test(start_paused = true)]
+async fn an_idle_set_with_a_reverted_inventory_prunes_nothing() -> Result<()> {
+    let operator = Operator::open().await?;
+    let world = operator.site.start().await?;
+    operator.apply(0, &["1"]).await?;
+    settle(&world).await?;
+    let mut reverted = operator.set_of("o0").await?;
+    operator.apply(0, &["1", "1"]).await?;
+    tokio::time::sleep(Duration::from_secs(70)).await;
+    let api: Api<ObjectSet> = Api::default_namespaced(operator.site.wire.direct.clone());
+    reverted.metadata.resource_version = operator.set_of("o0").await?.resource_version();
+    api.replace(&reverted.name_any(), &Default::default(), &reverted)
+        .await?;
+    operator.apply(0, &["1"]).await?;
+    tokio::time::sleep(Duration::from_secs(30)).await;
+    let status = operator.site.things.api.get("o0").await?.data["status"].to_string();
+    assert!(
+        status.contains("but the config store has recorded"),
+        "{status}"
+    );
+    assert_eq!(operator.text_of("o0-1").await?, "1");
+    world.stop().await
+}

@@ -7,6 +7,7 @@ mod finalizers;
 mod generated;
 mod hotfixes;
 mod keeping;
+mod labels;
 mod leaving;
 mod namespaces;
 mod objects;
