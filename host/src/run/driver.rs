@@ -290,7 +290,8 @@ impl Driver {
             let fences = Permit::fences_of(self.permit.as_deref());
             ledger.record(&objects, fences).await?;
         }
-        if self.context.finalizer.is_some() && !self.needs_no_finalizer() {
+        // Without a cleanup, only a set needs the finalizer, and `reconcile` places it.
+        if self.context.finalizer.is_some() && self.run.configurator().deletion.is_handled() {
             Box::pin(self.place_finalizer()).await?;
         }
         Ok(())

@@ -60,6 +60,24 @@ async fn an_empty_set_needs_no_finalizer() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_request_without_a_cleanup_needs_no_finalizer() -> Result<()> {
+    let scene = Scene::embedded("shop").await?;
+    let note = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"namespace": "{namespace}", "name": "note"}});
+    let script = json!({"desiredAt": null, "requests": [{"name": "note", "apply": note}]});
+    scene
+        .with_spec(json!({"parameters": {"root": script}}))
+        .await?;
+    scene.owner("web", json!([])).await?;
+    pass(5).await;
+    assert!(scene.config_map("note").await?.is_some());
+    assert_eq!(
+        scene.existing(CONFIG_MAP, "web").await?.pointer(FINALIZERS),
+        None
+    );
+    scene.world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
 async fn removed_finalizers_return() -> Result<()> {
     let scene = Scene::embedded("shop").await?;
     scene.apply_until_ready(json!([entry("a", "1")])).await?;
