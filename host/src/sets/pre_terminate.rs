@@ -427,7 +427,7 @@ impl<'a> PreTerminator<'a> {
             Health::Waiting(_) => {}
             Health::Failed(reason) => {
                 let fault = invalid(format!(
-                    "its object {:?} reports {reason}; delete it, so that the next attempt sends the request again",
+                    "its object {:?} reports {reason}; delete it, so that the next attempt sends the same request again; a change of the handler or the owner no longer changes the request",
                     sent.object
                 ));
                 return Ok(Some(Failure {

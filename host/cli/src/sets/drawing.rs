@@ -41,7 +41,11 @@ pub(super) fn blockers(set: &ObjectSet, entry: Option<&str>) -> anyhow::Result<S
         draw_path(set, &status, entry, &mut text)?;
         return Ok(text);
     }
-    if status.members.is_empty() && !status.waiting_for.is_empty() {
+    // Without a reason of its own, a set repeats the reason of its first member.
+    let first = status.members.first();
+    let is_about_member =
+        first.is_some_and(|member| status.waiting_for.starts_with(&member.object));
+    if !is_about_member && !status.waiting_for.is_empty() {
         let _ = writeln!(text, "{}", Escaped(&status.waiting_for));
     }
     let mut drawn = BTreeSet::new();
@@ -252,6 +256,22 @@ mod tests {
             ▶ ConfigMap shop/queue  queue  .status.ready is false
             · ConfigMap shop/web  web  waits for cache: no such image
             · ConfigMap shop/page  page  waits for web → cache: no such image
+        "#]],
+        );
+    }
+
+    #[test]
+    fn the_reason_of_the_set_precedes_its_members() {
+        let mut set = set();
+        let status = set.status.as_mut().unwrap();
+        status.waiting_for = "the request \"backup\" of `pre-terminate` has failed".to_owned();
+        status.members.truncate(1);
+        check(
+            &blockers(&set, None).unwrap(),
+            expect![[r#"
+            Shop shop/books  Failed, 4 objects, 1 ready
+            the request "backup" of `pre-terminate` has failed
+            ✗ ConfigMap shop/cache  cache  no such image\u{1b}[2J
         "#]],
         );
     }

@@ -429,7 +429,7 @@ fn ownership(entry: &Entry, member: Option<&Member>, present: &PresentMember) ->
             Ownership::Ours { is_labeled: false }
         }
         (MemberOwner::ThisSet { .. }, _) => Ownership::Foreign(format!(
-            "{} carries the labels of this set, but is missing from its inventory; delete it, or remove the labels and set `on-existing` to `adopt`",
+            "{} carries the labels of this set, but is missing from its inventory; to keep it, remove its labels `applyset.kubernetes.io/part-of` and `configurator.dev/configurator`, and set `on-existing` to `adopt`; otherwise delete it",
             entry.key
         )),
         (MemberOwner::Other(owner), _) => Ownership::Foreign(format!(

@@ -41,7 +41,7 @@ fn existing_objects_are_treated_according_to_their_entries() {
             failed
               refused: failed: ConfigMap shop/refused exists and belongs to no set; delete it, or set `on-existing` to `adopt`
               foreign: failed: ConfigMap shop/foreign belongs to ObjectSet shop/other; remove it from that owner or from this set
-              lost: failed: ConfigMap shop/lost carries the labels of this set, but is missing from its inventory; delete it, or remove the labels and set `on-existing` to `adopt`
+              lost: failed: ConfigMap shop/lost carries the labels of this set, but is missing from its inventory; to keep it, remove its labels `applyset.kubernetes.io/part-of` and `configurator.dev/configurator`, and set `on-existing` to `adopt`; otherwise delete it
         "#]],
     );
     // A `CreateOnly` entry never updates its member.
@@ -54,7 +54,7 @@ fn existing_objects_are_treated_according_to_their_entries() {
             failed
               refused: failed: ConfigMap shop/refused exists and belongs to no set; delete it, or set `on-existing` to `adopt`
               foreign: failed: ConfigMap shop/foreign belongs to ObjectSet shop/other; remove it from that owner or from this set
-              lost: failed: ConfigMap shop/lost carries the labels of this set, but is missing from its inventory; delete it, or remove the labels and set `on-existing` to `adopt`
+              lost: failed: ConfigMap shop/lost carries the labels of this set, but is missing from its inventory; to keep it, remove its labels `applyset.kubernetes.io/part-of` and `configurator.dev/configurator`, and set `on-existing` to `adopt`; otherwise delete it
         "#]],
     );
     check(
