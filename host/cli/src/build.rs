@@ -6,15 +6,14 @@ use std::time::Instant;
 
 use clap::Args;
 use configurator_build::scaffold::CustomKind;
-use configurator_build::{
-    Build, BuildError, BuiltModule, Language, Progress, Scaffold, Template, Tools,
-};
+use configurator_build::{Build, BuildError, BuiltModule, Language, Scaffold, Template, Tools};
 
-use crate::project::fingerprint::Fingerprint;
-use crate::settings::user_folder;
+use crate::build_steps::{with_progress, work_folder};
+use crate::escape::shell_word;
+use crate::project::builds::run_and_record;
 use crate::style::{BAD, FAINT, GOOD, NAME};
 use crate::table::table;
-use crate::{from_chart, load_spinner, progress, schema};
+use crate::{from_chart, schema};
 
 /// Build a module.
 #[derive(Args)]
@@ -135,52 +134,6 @@ pub fn build(args: &BuildArgs) -> anyhow::Result<ExitCode> {
     }
 }
 
-/// Returns the folder for intermediate build files.
-pub(super) fn work_folder() -> PathBuf {
-    crate::user_cache::writable("build").unwrap_or_else(|| {
-        user_folder("XDG_CACHE_HOME", ".cache")
-            .unwrap_or_else(std::env::temp_dir)
-            .join("build")
-    })
-}
-
-/// Runs a build, and prints its steps and the compiler output.
-pub(super) fn run_with_progress(build: &Build) -> Result<BuiltModule, BuildError> {
-    with_progress(|progress| run_and_record(build, progress))
-}
-
-/// Runs a build, and records its sources, so that other commands notice when the module is outdated.
-pub(super) fn run_and_record(
-    build: &Build,
-    progress: &mut dyn FnMut(Progress<'_>),
-) -> Result<BuiltModule, BuildError> {
-    let is_project = build.language.is_some() || Language::of(&build.folder).is_ok();
-    let sources =
-        (is_project && build.output.is_none()).then(|| Fingerprint::of(&build.folder, &[]));
-    let built = build.run(progress)?;
-    if let Some(sources) = sources {
-        sources.record(build, &built.path);
-    }
-    Ok(built)
-}
-
-/// Prints a step that is about to start.
-pub(super) fn announce(step: impl std::fmt::Display) {
-    load_spinner::suspend(|| errln!("{FAINT}…{FAINT:#} {step}"));
-}
-
-/// Calls `build` with a callback that prints steps and compiler output.
-pub(super) fn with_progress<T>(build: impl FnOnce(&mut dyn FnMut(Progress<'_>)) -> T) -> T {
-    let spinner = progress::spinner("building".into());
-    build(&mut |progress| {
-        let print = || match progress {
-            Progress::Step(step) => errln!("{FAINT}…{FAINT:#} {step}"),
-            Progress::Output(line) => errln!("  {}", anstream::adapter::strip_str(line)),
-        };
-        load_spinner::suspend(|| spinner.suspend(print));
-    })
-}
-
 /// Prints a summary of the built module.
 pub(super) fn print_built(built: &BuiltModule, started_at: Instant) {
     let BuiltModule {
@@ -285,7 +238,7 @@ pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
 /// Reports an invalid command line as clap does.
 fn usage_error(message: &str) -> ExitCode {
     let message = format!("{message}\n\nFor more information, try '--help'.\n");
-    crate::print_usage(&clap::Error::raw(
+    crate::errors::print_usage(&clap::Error::raw(
         clap::error::ErrorKind::ValueValidation,
         message,
     ))
@@ -316,16 +269,4 @@ fn commands(scaffold: &Scaffold) -> [[String; 2]; 4] {
         [dev, "# runs the module, and tests each change"],
     ]
     .map(|row| row.map(str::to_owned))
-}
-
-/// Quotes a path for a shell, if needed.
-pub(super) fn shell_word(path: &Path) -> String {
-    let text = path.display().to_string();
-    match text
-        .chars()
-        .all(|c| c.is_alphanumeric() || "/._-".contains(c))
-    {
-        true => text,
-        false => format!("'{}'", text.replace('\'', r"'\''")),
-    }
 }

@@ -16,7 +16,7 @@ use configurator_guest::source::{Interpreters, SourceLanguage};
 use configurator_host::modules::MAX_MODULE_SIZE;
 use configurator_host::workloads;
 
-use crate::build::with_progress;
+use crate::build_steps::with_progress;
 use crate::settings::user_folder;
 
 /// The folder of a release's modules, relative to the program's folder or its parent.

@@ -11,10 +11,10 @@ use configurator_guest::options::GuestOptions;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::json;
 
-use crate::guest::default_module_cache;
 use crate::listing::{Listing, OutputArgs, Row};
 use crate::settings::Settings;
 use crate::style::{BAD, FAINT, GOOD};
+use crate::user_cache::default_module_cache;
 
 /// The note shown for cache entries that this build of the host does not use.
 const INCOMPATIBLE_NOTE: &str = "not usable by this host";

@@ -1,4 +1,4 @@
-//! The settings of the cluster store, and the check that the cluster lets a host use it.
+//! The namespace of the cluster store, and the check that the cluster lets a host use it.
 
 use anyhow::Context as _;
 use configurator_host::cluster::race::Race;
@@ -8,27 +8,12 @@ use k8s_openapi::api::authorization::v1::ResourceAttributes;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::PostParams;
 use kube::{Api, Client};
-use serde::{Deserialize, Serialize};
 
-use crate::configurators::is_forbidden;
+use crate::errors::is_forbidden;
 use crate::settings::Settings;
 
 /// The namespace of the store outside a Pod. The namespace of a kubeconfig is unsuitable: users switch it, and it may belong to a tenant.
 const DEFAULT_NAMESPACE: &str = "configurator";
-
-/// The settings of the cluster store: the table `[cluster_store]` in the file, or `CONFIGURATOR_CLUSTER_STORE__…` in the environment.
-#[derive(Debug, Clone, Default, Serialize, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ClusterStoreSettings {
-    /// If true, the cluster holds the host's records, and also the secrets unless you set `vault`. If unset, a host uses
-    /// the cluster store if it has the permissions and you set none of `etcd`, `vault` and `data_dir`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub enabled: Option<bool>,
-    /// The namespace of the store's Secrets. Only administrators should have access to it. Defaults to `sharding.namespace`, then to the
-    /// namespace of the Pod. With `kubeconfig`, the last default is `configurator`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub namespace: Option<String>,
-}
 
 /// The cluster's definite answer to whether a host may use the cluster store.
 pub enum Access {

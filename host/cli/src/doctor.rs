@@ -114,7 +114,10 @@ fn report(check: &str, result: Result<String>) -> bool {
     match &result {
         Ok(detail) => outln!("{GOOD}✓{GOOD:#} {check}: {}", Escaped(detail)),
         Err(error) => {
-            outln!("{BAD}✗{BAD:#} {check}: {}", Escaped(crate::explain(error)));
+            outln!(
+                "{BAD}✗{BAD:#} {check}: {}",
+                Escaped(crate::errors::explain(error))
+            );
         }
     }
     result.is_ok()
@@ -125,7 +128,7 @@ fn report_optional(check: &str, result: Result<String>) {
     match result {
         Ok(detail) => drop(report(check, Ok(detail))),
         Err(error) => {
-            let reason = Escaped(crate::explain(&error));
+            let reason = Escaped(crate::errors::explain(&error));
             outln!("{WAITING}!{WAITING:#} {check}: {reason}");
         }
     }

@@ -55,6 +55,18 @@ fn is_escaped(character: char) -> bool {
         )
 }
 
+/// Quotes a path for a shell, if needed.
+pub fn shell_word(path: &std::path::Path) -> String {
+    let text = path.display().to_string();
+    match text
+        .chars()
+        .all(|c| c.is_alphanumeric() || "/._-".contains(c))
+    {
+        true => text,
+        false => format!("'{}'", text.replace('\'', r"'\''")),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use expect_test::expect;

@@ -123,7 +123,7 @@ pub fn new(
     out!(
         "\n{GOOD}✓{GOOD:#} {NAME}{name}{NAME:#}, an operator for the chart {chart} {version}. Next steps:\n\n"
     );
-    outln!("  cd {}", crate::build::shell_word(&folder));
+    outln!("  cd {}", crate::escape::shell_word(&folder));
     steps::OFFLINE.lines().for_each(|line| outln!("  {line}"));
     out!("\nIn a cluster that has a host in the namespace configurator:\n\n");
     operator

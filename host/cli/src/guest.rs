@@ -1,13 +1,12 @@
 //! The WebAssembly runtime for commands that load modules without a host.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use configurator_guest::module::Module;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 
-use crate::settings::user_folder;
 use crate::{builtin_modules, progress, user_cache};
 
 /// Returns the options of a runtime that executes one call at a time, and uses the user's cache of compiled modules.
@@ -22,17 +21,11 @@ pub fn options() -> GuestOptions {
     }
 }
 
-/// Returns the user's cache of compiled modules, or `None` if the user has no home folder.
-#[must_use]
-pub fn default_module_cache() -> Option<PathBuf> {
-    Some(user_folder("XDG_CACHE_HOME", ".cache")?.join("modules"))
-}
-
 /// Announces the compilation of a module that is large enough to take seconds.
 pub fn announce_compilation(name: &str, size: usize) {
     const MEGABYTE: usize = 1_000_000;
     if size > MEGABYTE {
-        crate::build::announce(format_args!(
+        crate::build_steps::announce(format_args!(
             "compiling {name} ({} MB); later runs take it from the module cache",
             size.div_ceil(MEGABYTE)
         ));

@@ -3,41 +3,61 @@
 #[macro_use]
 mod output;
 
+// The services that commands share. None of them imports a command.
 mod admin;
-mod build;
+mod build_steps;
 mod builtin_modules;
-mod cache;
 mod cluster_store;
 mod compat;
-mod configurators;
 mod connection;
-mod console;
-mod conversions;
-mod dev;
-mod doctor;
+mod consistency;
 mod embedded;
+mod errors;
 mod escape;
-mod flow;
-mod from_chart;
 mod guest;
-mod help;
 mod host_pods;
 mod idle_rules;
 mod input;
-mod inspect;
 mod junit;
-mod kubeconfig;
 mod listing;
-mod load_replay;
 mod load_spinner;
 mod manifests;
-mod pack;
-mod plan;
 pub mod plan_text;
 mod policy;
 mod probes;
 mod progress;
 mod project;
+mod scenario_modules;
+mod servers;
+mod settings;
+mod signals;
+mod source_code;
+mod stack_trace;
+mod stores;
+mod style;
+mod table;
+mod telemetry;
+pub mod terminal;
+mod user_cache;
+mod webhooks;
+
+// The commands.
+mod build;
+mod cache;
+mod configurators;
+mod console;
+mod conversions;
+mod dev;
+mod doctor;
+mod flow;
+mod from_chart;
+mod help;
+mod inspect;
+mod kubeconfig;
+mod load_replay;
+mod migrate;
+mod pack;
+mod plan;
 mod proxy;
 mod rbac;
 mod recordings;
@@ -45,26 +65,13 @@ mod registry;
 mod replay;
 mod restore;
 mod run;
-mod scenario_modules;
 mod schema;
-mod servers;
 mod sets;
-mod settings;
 mod shell;
-mod signals;
 mod simulate;
-mod source_code;
-mod stack_trace;
 mod store;
-mod stores;
-mod style;
-mod table;
-mod telemetry;
-pub mod terminal;
 mod test;
-mod user_cache;
 mod validate;
-mod webhooks;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -74,7 +81,8 @@ use configurator_guest::compiler::compile;
 
 use self::configurators::{ConfiguratorArgs, control, events, get, logs, rollback, status};
 use self::connection::NamespaceArgs;
-pub use self::guest::default_module_cache;
+use self::errors::{explain, print_usage};
+pub use self::user_cache::default_module_cache;
 
 /// The file name under which kubectl finds the program as a plugin.
 const KUBECTL_PLUGIN: &str = "kubectl-configurator";
@@ -175,7 +183,7 @@ enum Command {
     /// Continue the sets, flows and partitions that were restored from a backup with new uids. Hosts may keep running.
     Restore(Box<restore::RestoreArgs>),
     /// Convert a cluster, a data folder or files from release 0.0.1. Repeat the command after an interruption.
-    Migrate(Box<compat::migrate::MigrateArgs>),
+    Migrate(Box<migrate::MigrateArgs>),
     /// Compile the module on standard input to machine code. For internal use by the host.
     #[command(hide = true)]
     CompileModule {
@@ -280,7 +288,7 @@ pub fn main() -> ExitCode {
         Command::Undo(args) => plan::undo(args),
         Command::Restore(args) => restore::restore(&args),
         Command::Store(command) => store::store(&command),
-        Command::Migrate(args) => compat::migrate::migrate(&args),
+        Command::Migrate(args) => migrate::migrate(&args),
         Command::CompileModule { arguments } => {
             compile(&arguments).map(ExitCode::from).map_err(Into::into)
         }
@@ -302,35 +310,6 @@ pub fn main() -> ExitCode {
             ExitCode::FAILURE
         }
     }
-}
-
-/// Prints the help, the version or an error of the command line, and returns the exit code.
-fn print_usage(error: &clap::Error) -> ExitCode {
-    if !error.use_stderr() {
-        output::Stream::Stdout.record(error.print());
-        return ExitCode::from(u8::from(output::is_lost()));
-    }
-    // The message quotes arguments, and its own colors cannot be told from theirs.
-    match std::env::args_os().any(|word| word.to_string_lossy().contains(char::is_control)) {
-        true => output::Stream::Stderr.print(&error.to_string()),
-        false => output::Stream::Stderr.record(error.print()),
-    }
-    // `plan` and `undo` use the code 2 to report changes.
-    match std::env::args_os().nth(1) {
-        Some(name) if name == "plan" || name == "undo" => ExitCode::FAILURE,
-        _ => ExitCode::from(2),
-    }
-}
-
-/// Formats an error with its causes. Many errors already include their cause in the message, so this function skips duplicate text.
-fn explain(error: &anyhow::Error) -> String {
-    let mut text = error.to_string();
-    for cause in error.chain().skip(1).map(ToString::to_string) {
-        if !text.contains(&cause) {
-            text = format!("{text}: {cause}");
-        }
-    }
-    text
 }
 
 /// Logs redb panics at debug level instead of printing them. A damaged store file makes redb panic, and the store already catches the panic

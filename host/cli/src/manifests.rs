@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use std::thread;
 
 use anyhow::{Context as _, bail};
+use configurator_core::desired::difference::difference;
 use configurator_host::declaration::FlowSet;
 use configurator_host::manifest_files;
 use configurator_host::objects::{self, ObjectError};
@@ -125,7 +126,9 @@ fn read_paths(paths: &[PathBuf], named: &[PathBuf]) -> anyhow::Result<Vec<Manife
             .for_each(input::warn);
     }
     let mut manifests = read_in_parallel(&files)?;
-    crate::compat::files::upgrade(&mut manifests)?;
+    if let Some(file) = convert_old(&mut manifests)? {
+        crate::compat::files::warn(file);
+    }
     if manifests.is_empty() && !paths.is_empty() {
         let names = Vec::from_iter(
             paths
@@ -269,11 +272,11 @@ async fn apply_crd(client: &Client, collection: &str, object: Value) -> anyhow::
     // Ignore read errors. If the host lacks read permission, the apply below reports it.
     let live = client.request::<Value>(get).await.ok();
     live.iter()
-        .try_for_each(crate::compat::migrate::check_definition)?;
+        .try_for_each(crate::compat::files::check_definition)?;
     let is_same = match (&live, object.get("spec")) {
         (Some(live), Some(desired)) => live
             .get("spec")
-            .is_some_and(|live| contains_all(live, desired)),
+            .is_some_and(|live| difference(desired, live).is_none()),
         _ => false,
     };
     if is_same {
@@ -299,26 +302,6 @@ async fn apply_crd(client: &Client, collection: &str, object: Value) -> anyhow::
         applied => {
             applied.with_context(|| format!("cannot apply the CustomResourceDefinition for {kind}"))
         }
-    }
-}
-
-/// Returns whether the live document contains every desired value. The live document may have additional fields.
-fn contains_all(live: &Value, desired: &Value) -> bool {
-    match (live, desired) {
-        (Value::Object(live), Value::Object(desired)) => desired.iter().all(|(name, desired)| {
-            live.get(name)
-                .map_or(desired.is_null(), |live| contains_all(live, desired))
-        }),
-        (Value::Array(live), Value::Array(desired)) => {
-            live.len() == desired.len()
-                && live
-                    .iter()
-                    .zip(desired)
-                    .all(|(live, desired)| contains_all(live, desired))
-        }
-        // The server serializes a whole number without a fractional part.
-        (Value::Number(live), Value::Number(desired)) => live.as_f64() == desired.as_f64(),
-        _ => live == desired,
     }
 }
 
@@ -378,29 +361,28 @@ pub fn print_crds() -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
+/// Converts the resources of release 0.0.1, and returns the first file that had one.
+pub fn convert_old(manifests: &mut [Manifest]) -> anyhow::Result<Option<&Path>> {
+    let mut objects = Vec::from_iter(manifests.iter_mut().map(|manifest| manifest.object.take()));
+    let changed = configurator_host::compat::upgrade_manifests(&mut objects);
+    for (manifest, object) in manifests.iter_mut().zip(objects) {
+        manifest.object = object;
+    }
+    let manifests = &*manifests;
+    let file = |index: usize| manifests.get(index).map(|manifest| manifest.file.as_path());
+    match changed {
+        Ok(changed) => Ok(changed.first().copied().and_then(file)),
+        Err(error) => bail!(
+            "{}: {error}",
+            file(error.index).unwrap_or(Path::new("")).display()
+        ),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use configurator_host::resource::definitions;
-    use serde_json::{Value, json};
-
-    use super::contains_all;
-
-    #[test]
-    fn a_live_definition_may_only_add_fields() {
-        let desired = json!({"a": 1.0, "b": [{"c": "x"}], "d": null});
-        for (live, expected) in [
-            (
-                json!({"a": 1, "b": [{"c": "x", "more": 2}], "more": 3}),
-                true,
-            ),
-            (json!({"a": 2, "b": [{"c": "x"}]}), false),
-            (json!({"a": 1, "b": [{"c": "x"}, {"c": "y"}]}), false),
-            (json!({"b": [{"c": "x"}]}), false),
-            (json!({"a": 1, "b": [{"c": "x"}], "d": 4}), false),
-        ] {
-            assert_eq!(contains_all(&live, &desired), expected, "{live}");
-        }
-    }
+    use serde_json::Value;
 
     #[test]
     fn the_definition_has_only_formats_that_kubernetes_knows() {

@@ -1,5 +1,6 @@
 //! A project: a folder with the sources of a module, next to which `build` writes the module's file.
 
+pub mod builds;
 pub mod fingerprint;
 
 use std::path::{Path, PathBuf};
@@ -11,7 +12,7 @@ use configurator_guest::source::{Source, SourceLanguage};
 use configurator_host::modules::chart;
 use configurator_host::objects::text;
 
-use crate::build::{with_progress, work_folder};
+use crate::build_steps::{with_progress, work_folder};
 use crate::builtin_modules::find_interpreter;
 use crate::manifests::Manifest;
 

@@ -55,7 +55,7 @@ pub fn run(args: RunArgs) -> anyhow::Result<ExitCode> {
     for warning in &settings.warnings {
         tracing::warn!("{warning}");
     }
-    crate::compat::folder::migrate_at_start(&settings)?;
+    crate::migrate::folder::migrate_at_start(&settings)?;
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .build()?;
@@ -69,7 +69,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     let is_interactive = settings.log_format == LogFormat::Text;
     let stop = CancellationToken::new();
     let is_cluster = settings.is_cluster();
-    servers::check(settings)?;
+    crate::consistency::check(settings)?;
     // A host without embedded stores still writes its socket and its recordings to the data folder.
     if let Some(folder) = &settings.data_dir {
         configurator_store::format::check_folder(folder)?;

@@ -1,4 +1,6 @@
 //! Chooses the modules of scenarios, so that they test the current sources of a project instead of an outdated file.
+//!
+//! Only a build writes a project's `.wasm` file. `dev` and `simulate` keep encoded sources in a temporary folder.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -14,7 +16,8 @@ use configurator_host::workloads;
 use configurator_simulator::scenario::{ConfiguratorSource, Scenario};
 use tempfile::TempDir;
 
-use crate::build::{announce, run_with_progress};
+use crate::build_steps::announce;
+use crate::project::builds::run_with_progress;
 use crate::project::{Form, Project};
 use crate::{builtin_modules, guest, input};
 

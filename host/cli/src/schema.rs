@@ -1,7 +1,6 @@
 //! `configurator schema`: JSON Schemas (draft 7) of the files that users write, for editors and linters.
 
 mod resource;
-pub mod settings;
 
 use std::fs;
 use std::path::{Path, PathBuf};

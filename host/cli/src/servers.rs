@@ -1,152 +1,18 @@
 //! Clients for the servers configured in the settings.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context as _;
 use configurator_etcd::{EtcdConfigStore, EtcdOptions};
 use configurator_host::cluster::ConfigSource;
-use configurator_host::network::InternalHost;
 use configurator_host::scope::HostScope;
 use configurator_host::shards::Sharding;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::core::Selector;
-use serde::{Deserialize, Serialize};
 
 use crate::connection::ConnectionArgs;
-use crate::settings::Settings;
-use crate::stores::{Layout, Location};
-
-/// The etcd settings: the table `[etcd]` in the file, or `CONFIGURATOR_ETCD__…` in the environment.
-#[derive(Debug, Clone, Default, Serialize, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct EtcdSettings {
-    /// The etcd members. If the list is not empty, etcd is the config store.
-    #[serde(default, deserialize_with = "super::settings::list")]
-    #[schemars(schema_with = "crate::schema::settings::list")]
-    pub endpoints: Vec<String>,
-    /// The prefix of every key. Defaults to `configurator/`.
-    pub prefix: Option<String>,
-    /// The PEM file with the CA of the server certificates. Defaults to the system CAs.
-    pub ca: Option<PathBuf>,
-    /// The PEM file with the client certificate.
-    pub cert: Option<PathBuf>,
-    /// The PEM file with the private key of the client certificate.
-    pub key: Option<PathBuf>,
-    /// The etcd user name.
-    pub user: Option<String>,
-    /// The file that contains the user's password.
-    pub password_file: Option<PathBuf>,
-    /// The password. Takes precedence over `password_file`.
-    pub password: Option<String>,
-    /// The timeout of one request, in seconds. It also limits how long the host retries a request after a fault. Defaults to 5.
-    pub timeout_seconds: Option<u64>,
-}
-
-/// The module registry settings: the table `[registries]` in the file, or `CONFIGURATOR_REGISTRIES__…` in the environment.
-#[derive(Debug, Clone, Default, Serialize, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct RegistrySettings {
-    /// PEM certificate files to trust in addition to the system CAs.
-    #[serde(default, deserialize_with = "super::settings::folders")]
-    #[schemars(schema_with = "crate::schema::settings::list")]
-    pub ca: Vec<PathBuf>,
-    /// Servers to contact without TLS, such as `127.0.0.1:5000`: registries, their token servers, and their redirect targets. The host
-    /// sends credentials to them in plain text. Every other server needs TLS.
-    #[serde(default, deserialize_with = "super::settings::list")]
-    #[schemars(schema_with = "crate::schema::settings::list")]
-    pub plain_http: Vec<String>,
-    /// Registries, token servers and redirect targets that may have [non-public addresses](program.md#internal-hosts).
-    #[serde(default, deserialize_with = "super::settings::internal_hosts")]
-    #[schemars(schema_with = "crate::schema::settings::list")]
-    pub internal_hosts: Vec<InternalHost>,
-    /// Registries, token servers and redirect targets to reach through [the proxy of the environment](program.md#proxies-for-vault-and-registries),
-    /// such as `*.docker.io`. The host cannot check the addresses of these names.
-    #[serde(default, deserialize_with = "super::settings::list")]
-    #[schemars(schema_with = "crate::schema::settings::list")]
-    pub proxy_hosts: Vec<String>,
-}
-
-/// The sharding settings: the table `[sharding]` in the file, or `CONFIGURATOR_SHARDING__…` in the environment.
-#[derive(Debug, Clone, Default, Serialize, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ShardingSettings {
-    /// The number of shards to split objects into, 1 to 256. 1 means leader election. Must be the same on every host. If unset, this host
-    /// handles all objects.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub shards: Option<u16>,
-    /// The name of the group of hosts, used as the prefix of its Lease names. Defaults to `configurator`. Must be the same on every host of
-    /// the group.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub name: Option<String>,
-    /// The namespace of the Leases. Defaults to the namespace of the Pod or the kubeconfig.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub namespace: Option<String>,
-    /// The name of this host in Leases. A random suffix makes it unique. Defaults to the name of its computer or Pod.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub host: Option<String>,
-    /// The duration of a Lease after each renewal, in seconds. Must be at least 2. Defaults to 15.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub lease_seconds: Option<u64>,
-}
-
-/// Checks that the settings are consistent.
-///
-/// # Errors
-/// Fails if the settings combine an embedded API setting with a cluster, if sharded hosts would not share all their servers, or if the
-/// settings limit the scope without a group of hosts. Also fails if they name a context without a kubeconfig.
-pub fn check(settings: &Settings) -> anyhow::Result<()> {
-    anyhow::ensure!(
-        settings.listen.is_none() || !settings.is_cluster(),
-        "--listen serves the embedded API, and --kubeconfig uses a cluster instead: pass only one of them"
-    );
-    anyhow::ensure!(
-        !settings.namespace_defaults || !settings.is_cluster(),
-        "--namespace-defaults applies to the embedded API, but this host uses a cluster. A cluster creates its own namespace defaults; \
-         remove the flag"
-    );
-    anyhow::ensure!(
-        !settings.workloads || !settings.is_cluster(),
-        "--workloads applies to the embedded API, but this host uses a cluster. A cluster has its own controllers; remove the flag"
-    );
-    anyhow::ensure!(
-        settings.context.is_none() || settings.kubeconfig.is_some(),
-        "--context requires a kubeconfig, and a host does not search for one; pass --kubeconfig"
-    );
-    anyhow::ensure!(
-        settings.cluster_store.enabled != Some(true) || settings.is_cluster(),
-        "cluster_store.enabled: the cluster store requires a cluster; pass --kubeconfig or --in-cluster"
-    );
-    if let Some(namespace) = &settings.cluster_store.namespace {
-        anyhow::ensure!(
-            configurator_core::partition::is_namespace(namespace),
-            "cluster_store.namespace: {namespace:?} is invalid; use at most 63 lowercase letters, digits and hyphens"
-        );
-    }
-    if scope(settings)?.is_limited() {
-        anyhow::ensure!(
-            settings.sharding.shards.is_some() && settings.sharding.name.is_some(),
-            "namespaces, selector: these settings require sharding, because hosts claim their Configurators with Leases; set sharding.shards, and set sharding.name to a name for the hosts with this scope"
-        );
-    }
-    if settings.sharding.shards.is_none() {
-        return Ok(());
-    }
-    anyhow::ensure!(
-        settings.is_cluster(),
-        "sharding.shards: sharding requires a cluster; pass --kubeconfig or --in-cluster"
-    );
-    let layout = Layout::of(settings);
-    anyhow::ensure!(
-        layout.config != Location::Folder && layout.records != Location::Memory,
-        "sharding.shards: sharding requires a shared config store; pass --etcd-endpoint, or --cluster-store without --data-dir"
-    );
-    anyhow::ensure!(
-        matches!(layout.secrets, Location::Vault | Location::Cluster),
-        "sharding.shards: sharding requires a shared secret store, but the embedded store belongs to one host. Each host would generate its own secrets and reject the states that other hosts sealed; set vault.addresses and vault.auth, or pass --cluster-store"
-    );
-    Ok(())
-}
+use crate::settings::{EtcdSettings, Settings};
 
 /// Returns the scope of the host, which selects the Configurators that the host runs.
 ///

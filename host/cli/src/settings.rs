@@ -5,6 +5,8 @@
 mod environment;
 mod errors;
 mod names;
+mod schemas;
+mod tables;
 
 use std::net::SocketAddr;
 use std::num::NonZeroU32;
@@ -29,9 +31,8 @@ use serde::de::Error as _;
 use serde::{Deserialize, Serialize};
 
 use self::errors::{Toml, explain};
-use crate::cluster_store::ClusterStoreSettings;
-use crate::servers::{EtcdSettings, RegistrySettings, ShardingSettings};
-use crate::webhooks::WebhookSettings;
+use self::tables::{ClusterStoreSettings, ShardingSettings, WebhookSettings};
+pub use self::tables::{EtcdSettings, RegistrySettings};
 
 /// All settings of the host. A setting such as `data_dir = "…"` in the file is `CONFIGURATOR_DATA_DIR` in the environment. A setting in a
 /// table, such as `prefix` in `[etcd]`, is `CONFIGURATOR_ETCD__PREFIX`.
@@ -58,7 +59,7 @@ pub struct Settings {
     /// The folders to search for modules, in order, as a list or a colon-separated string. The host then searches the folders of manifests
     /// that contain a Configurator. If both lists are empty, it searches the current folder.
     #[serde(deserialize_with = "folders")]
-    #[schemars(schema_with = "crate::schema::settings::list")]
+    #[schemars(schema_with = "schemas::list")]
     pub modules: Vec<PathBuf>,
     /// Use the [cluster](program.md#on-a-cluster) of this kubeconfig instead of the embedded API.
     pub kubeconfig: Option<PathBuf>,
@@ -77,14 +78,14 @@ pub struct Settings {
     /// The namespaces whose Configurators this host runs. Default: all. If set, the host runs no ClusterConfigurators. Requires
     /// `sharding.shards` and `sharding.name`. See [groups of hosts](../explanation/scale.md#groups-of-hosts).
     #[serde(deserialize_with = "list")]
-    #[schemars(schema_with = "crate::schema::settings::list")]
+    #[schemars(schema_with = "schemas::list")]
     pub namespaces: Vec<String>,
     /// A label selector, such as `tier=gold,stage in (test,live),!old`. The host runs only the ClusterConfigurators that match it, and the
     /// Configurators in namespaces that match it. Default: all. Requires `sharding.shards` and `sharding.name`.
     pub selector: Option<String>,
     /// The settings for using [Vault](../how-to/stores.md#vault) as the secret store.
     #[serde(default, skip_serializing)]
-    #[schemars(schema_with = "crate::schema::settings::vault")]
+    #[schemars(schema_with = "schemas::vault")]
     pub vault: Option<VaultOptions>,
     /// The key file of the embedded secret store. The host creates it if neither the file nor the store exists. Defaults to
     /// `~/.config/configurator/secret.key`.
@@ -113,11 +114,11 @@ pub struct Settings {
     pub policy: Option<PathBuf>,
     /// Hosts that HTTP requests may reach at [non-public addresses](program.md#internal-hosts).
     #[serde(deserialize_with = "internal_hosts")]
-    #[schemars(schema_with = "crate::schema::settings::list")]
+    #[schemars(schema_with = "schemas::list")]
     pub http_internal_hosts: Vec<InternalHost>,
     /// The [proxies of named endpoints](program.md#proxies-for-endpoints), each as `HOST = URL`.
     #[serde(deserialize_with = "proxied_hosts")]
-    #[schemars(schema_with = "crate::schema::settings::list")]
+    #[schemars(schema_with = "schemas::list")]
     pub endpoint_proxies: Vec<ProxiedHost>,
     /// The maximum number of HTTP servers that a Configurator keeps connections to. An additional server replaces the least recently used
     /// one. 0 keeps no connections.

@@ -6,14 +6,15 @@ use std::fmt::{self, Write as _};
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::LazyLock;
 
-use crate::escape::EscapedLines;
-use crate::terminal;
+use anstyle::AnsiColor;
 
-pub const GOOD: Style = Style(terminal::GOOD);
-pub const BAD: Style = Style(terminal::BAD);
-pub const WAITING: Style = Style(terminal::WAITING);
-pub const FAINT: Style = Style(terminal::FAINT);
-pub const NAME: Style = Style(terminal::NAME);
+use crate::escape::EscapedLines;
+
+pub const GOOD: Style = Style(AnsiColor::Green.on_default());
+pub const BAD: Style = Style(AnsiColor::Red.on_default());
+pub const WAITING: Style = Style(AnsiColor::Yellow.on_default());
+pub const FAINT: Style = Style(AnsiColor::BrightBlack.on_default());
+pub const NAME: Style = Style(AnsiColor::Cyan.on_default());
 
 /// The marker has the form of a color code, so that it disappears wherever colors are stripped.
 static MARKER: LazyLock<String> =
@@ -21,7 +22,7 @@ static MARKER: LazyLock<String> =
 
 /// A color, which `{style}` starts and `{style:#}` ends. The default is no color.
 #[derive(Clone, Copy, Default)]
-pub struct Style(anstyle::Style);
+pub struct Style(pub anstyle::Style);
 
 impl fmt::Display for Style {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

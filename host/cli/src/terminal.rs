@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
 
-use anstyle::{AnsiColor, Style};
+use anstyle::Style;
 use configurator_core::count::counted;
 use configurator_core::fault::FaultKind;
 use configurator_core::handler::{CallFault, HandlerOutput, WatchEvent};
@@ -15,19 +15,19 @@ use configurator_core::run::{Call, Finish, Pause, Run};
 use configurator_host::observer::{Notice, RunEnd, RunObserver};
 
 use crate::escape::Escaped;
-use crate::load_spinner;
 use crate::stack_trace::summary;
+use crate::{load_spinner, style};
 
 /// The style for success.
-pub const GOOD: Style = AnsiColor::Green.on_default();
+pub const GOOD: Style = style::GOOD.0;
 /// The style for failure.
-pub const BAD: Style = AnsiColor::Red.on_default();
+pub const BAD: Style = style::BAD.0;
 /// The style for waiting states.
-pub const WAITING: Style = AnsiColor::Yellow.on_default();
+pub const WAITING: Style = style::WAITING.0;
 /// The style for secondary information.
-pub const FAINT: Style = AnsiColor::BrightBlack.on_default();
+pub const FAINT: Style = style::FAINT.0;
 /// The style for names.
-pub const NAME: Style = AnsiColor::Cyan.on_default();
+pub const NAME: Style = style::NAME.0;
 
 /// The maximum number of runs whose phases [`Terminal`] tracks. It prints additional runs without their phases.
 const MAX_TRACKED_RUNS: usize = 10_000;

@@ -27,6 +27,12 @@ pub fn writable(name: &str) -> Option<PathBuf> {
 
 /// Returns the cache of compiled modules, unless the program cannot create it. A read-only cache still provides its modules.
 pub fn modules() -> Option<PathBuf> {
-    let readable = crate::default_module_cache().filter(|folder| folder.read_dir().is_ok());
+    let readable = default_module_cache().filter(|folder| folder.read_dir().is_ok());
     readable.or_else(|| writable("modules"))
+}
+
+/// Returns the user's cache of compiled modules, or `None` if the user has no home folder.
+#[must_use]
+pub fn default_module_cache() -> Option<PathBuf> {
+    Some(user_folder("XDG_CACHE_HOME", ".cache")?.join("modules"))
 }

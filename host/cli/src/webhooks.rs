@@ -1,6 +1,6 @@
-//! The settings for webhooks, and the order in which `run` applies objects that have them.
+//! The options for serving webhooks, and the order in which `run` applies objects that have them.
 
-use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::net::TcpListener;
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -8,42 +8,10 @@ use configurator_host::objects::{items, text};
 use configurator_host::webhooks::{WebhookOptions, Webhooks};
 use http::uri::Authority;
 use kube::Client;
-use serde::{Deserialize, Serialize};
 
 use crate::cluster_store;
 use crate::manifests::{self, Manifest};
 use crate::settings::Settings;
-
-/// The table `[webhooks]` in the file, or `CONFIGURATOR_WEBHOOKS__…` in the environment.
-#[derive(Debug, Clone, Serialize, Deserialize, schemars::JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct WebhookSettings {
-    /// Serve webhooks to the cluster. The embedded API calls them without any setting.
-    pub enabled: bool,
-    /// The address on which the host serves TLS.
-    pub listen: SocketAddr,
-    /// The name of the two webhook configurations. The Service and the host's own Secret have the name `NAME-webhooks`.
-    pub name: String,
-    /// The namespace of the Service and the Secret. Defaults to the namespace of the cluster store.
-    pub namespace: Option<String>,
-    /// The URL at which the API server reaches `listen` without a Service, such as `https://192.0.2.1:9443`.
-    pub url: Option<String>,
-    /// A Secret with `tls.crt`, `tls.key` and `ca.crt`, as cert-manager writes it. If unset, the host issues its own certificate.
-    pub certificate_secret: Option<String>,
-}
-
-impl Default for WebhookSettings {
-    fn default() -> Self {
-        Self {
-            enabled: false,
-            listen: (Ipv4Addr::UNSPECIFIED, 9443).into(),
-            name: "configurator".to_owned(),
-            namespace: None,
-            url: None,
-            certificate_secret: None,
-        }
-    }
-}
 
 /// Binds the port, and returns the options for a cluster.
 ///

@@ -1,6 +1,4 @@
 //! Accepts what users wrote or stored for release 0.0.1.
 
 pub(crate) mod files;
-pub(crate) mod folder;
-pub(crate) mod migrate;
 pub(crate) mod settings;

@@ -17,6 +17,7 @@ use configurator_host::resource::{self, Configurator};
 use kube::Client;
 
 use crate::connection::NamespaceArgs;
+use crate::errors::is_forbidden;
 
 /// One Configurator of a cluster.
 #[derive(Args)]
@@ -90,11 +91,6 @@ pub async fn find(client: &Client, text: &str) -> Result<Configurator> {
         (None, _, Some(denied)) => Err(denied.context(missing())),
         (None, _, None) => bail!(missing()),
     }
-}
-
-/// Returns whether the API denied a request for lack of a permission.
-pub fn is_forbidden(error: &kube::Error) -> bool {
-    matches!(error, kube::Error::Api(status) if status.code == 403)
 }
 
 /// Converts an error of the API client to one that shows the server's message.

@@ -21,8 +21,10 @@ use rustix::process::{Pid, Signal, getpid, kill_process_group};
 use similar::TextDiff;
 use tempfile::TempDir;
 
-use crate::build::{announce, print_built, run_and_record};
+use crate::build::print_built;
+use crate::build_steps::announce;
 use crate::project::Project;
+use crate::project::builds::run_and_record;
 use crate::scenario_modules::ScenarioModules;
 use crate::style::{BAD, GOOD};
 

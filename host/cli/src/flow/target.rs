@@ -18,7 +18,8 @@ use kube::discovery::{self, Scope};
 use kube::{Client, Resource, ResourceExt};
 use serde::de::DeserializeOwned;
 
-use crate::configurators::{explain, find, is_forbidden};
+use crate::configurators::{explain, find};
+use crate::errors::is_forbidden;
 use crate::style::WAITING;
 
 /// A Configurator that has a machine, with the API resource of its objects.

@@ -23,7 +23,7 @@ use configurator_host::sinks::http::HttpOptions;
 use configurator_host::testplane::{FaultMode, TestSupport};
 use kube::Client;
 
-use crate::servers::RegistrySettings;
+use crate::settings::RegistrySettings;
 use crate::settings::{Settings, user_folder};
 use crate::terminal::Terminal;
 use crate::{builtin_modules, user_cache};

@@ -16,7 +16,7 @@ use kube::api::ListParams;
 use kube::{Api, Client, ResourceExt as _};
 use serde_json::{Value, json};
 
-use crate::configurators::is_forbidden;
+use crate::errors::is_forbidden;
 use crate::input::warn;
 use crate::settings::Settings;
 use crate::stores::{Layout, Location, Stores};

@@ -26,7 +26,7 @@ use super::options::Options;
 use super::report::{self, Verdict};
 use super::runner::Runner;
 use super::suite::Suite;
-use crate::explain;
+use crate::errors::explain;
 use crate::input::documents;
 use crate::manifests::Manifest;
 use crate::style::FAINT;

@@ -22,7 +22,7 @@ use self::options::{Environment, Options};
 use self::report::Verdict;
 use self::runner::Runner;
 use self::suite::Suite;
-use super::explain;
+use crate::errors::explain;
 use crate::style::BAD;
 
 /// The exit code for an error that is not the fault of a test.

@@ -13,8 +13,8 @@ use serde_json::Value;
 use super::case::Case;
 use super::options::Options;
 use super::sandbox::{Requests, TestRunResult};
+use crate::errors::explain;
 use crate::escape::Escaped;
-use crate::explain;
 use crate::junit::{self, NonSuccessKind, TestCaseStatus};
 use crate::style::{BAD, FAINT, GOOD, WAITING};
 

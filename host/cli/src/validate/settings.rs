@@ -7,7 +7,8 @@ use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_vault::{VaultError, VaultOptions, VaultSecretStore};
 
-use crate::servers::{self, EtcdSettings};
+use crate::servers;
+use crate::settings::EtcdSettings;
 use crate::settings::Settings;
 use crate::{policy, telemetry};
 
@@ -15,7 +16,7 @@ use crate::{policy, telemetry};
 pub fn check(file: &Path) -> anyhow::Result<Settings> {
     let settings = Settings::read(Some(file), &serde_json::Map::new())?;
     telemetry::check(&settings)?;
-    servers::check(&settings)?;
+    crate::consistency::check(&settings)?;
     if let Some(address) = settings.listen {
         anyhow::ensure!(address.ip().is_loopback(), ServeError::NotLoopback(address));
     }

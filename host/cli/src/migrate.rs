@@ -1,5 +1,8 @@
 //! `configurator migrate`: converts a cluster, a data folder or files of 0.0.1.
 
+mod files;
+pub(crate) mod folder;
+
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -7,11 +10,9 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
-use configurator_host::compat::migration::{Migration, has_old_scope};
+use configurator_host::compat::migration::Migration;
 use configurator_host::recording::create_folder;
-use serde_json::Value;
 
-use super::folder;
 use crate::escape::Escaped;
 use crate::input::warn;
 use crate::manifests::Manifest;
@@ -52,7 +53,7 @@ pub struct MigrationOptions {
 /// Fails if a host is running, a server refuses a request, or the migration would lose data.
 pub fn migrate(args: &MigrateArgs) -> Result<ExitCode> {
     if !args.files.is_empty() {
-        super::files::print(&args.files)?;
+        files::print(&args.files)?;
         return Ok(ExitCode::SUCCESS);
     }
     let settings = args.installation.settings()?;
@@ -87,16 +88,6 @@ pub fn migrate(args: &MigrateArgs) -> Result<ExitCode> {
         (false, false) => outln!("migrated; start the new hosts"),
     }
     Ok(ExitCode::SUCCESS)
-}
-
-/// Refuses an installed CustomResourceDefinition of 0.0.1.
-pub fn check_definition(live: &Value) -> Result<()> {
-    ensure!(
-        !has_old_scope(live),
-        "the API has the CustomResourceDefinitions of release 0.0.1, whose scope has changed. Do not delete them. \
-         Stop all hosts, and run `configurator migrate` with their settings"
-    );
-    Ok(())
 }
 
 /// Returns the changes.
