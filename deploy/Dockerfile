@@ -10,7 +10,8 @@ WORKDIR /source
 COPY . .
 RUN cargo build --locked --profile dist --package configurator-cli --bin configurator && strip target/dist/configurator
 RUN rustup target add wasm32-unknown-unknown \
-    && XDG_CACHE_HOME=/cache cargo xtask guests integration-test load-test manifests stages workloads
+    && XDG_CACHE_HOME=/cache cargo xtask guests integration-test load-test manifests stages workloads \
+    && XDG_CACHE_HOME=/cache cargo xtask release --licenses-only --output /licenses
 
 FROM docker.io/library/node:22-bookworm-slim AS javascript
 WORKDIR /tools
@@ -24,7 +25,8 @@ WORKDIR /tools
 COPY tests/modules/tools/requirements.txt .
 RUN python -m venv venv && venv/bin/pip install --constraint requirements.txt componentize-py Jinja2 PyYAML tzdata
 COPY --from=build /source/target/dist/configurator /usr/local/bin/configurator
-RUN CONFIGURATOR_PYTHON_VENV=/tools/venv configurator build --interpreter python
+RUN CONFIGURATOR_PYTHON_VENV=/tools/venv configurator build --interpreter python \
+    && cp /usr/local/lib/python3.*/LICENSE.txt python.LICENSE
 
 FROM docker.io/library/golang:1.26-bookworm AS chart
 COPY guest-sdk/go /source/guest-sdk/go
@@ -38,9 +40,10 @@ FROM gcr.io/distroless/cc-debian12:nonroot
 COPY --from=build /source/target/dist/configurator /usr/local/bin/configurator
 COPY --from=build /cache/configurator/guests/*.wasm /usr/local/share/configurator/modules/
 COPY --from=javascript /tools/*.wasm /usr/local/share/configurator/modules/
-COPY --from=python /tools/*.wasm /usr/local/share/configurator/modules/
+COPY --from=python /tools/*.wasm /tools/python.LICENSE /usr/local/share/configurator/modules/
 COPY --from=chart /chart.wasm /chart.NOTICE /usr/local/share/configurator/modules/
 COPY host/build/interpreters/NOTICE /usr/local/share/configurator/modules/
+COPY --from=build /licenses /usr/share/doc/configurator
 USER 65532:65532
 EXPOSE 9090
 ENTRYPOINT ["/usr/local/bin/configurator"]

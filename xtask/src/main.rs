@@ -1,4 +1,6 @@
 //! Development tasks: `cargo xtask …`.
+//!
+//! The tasks need only cargo. They install tools into a cache, list those that you must install, and call apt only with `--apt`.
 
 mod bench;
 mod book;

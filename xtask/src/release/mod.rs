@@ -2,6 +2,7 @@
 
 mod archive;
 mod chart;
+mod embedded;
 mod github;
 mod image;
 mod licenses;
@@ -39,6 +40,9 @@ pub struct Release {
     /// Build only the artifacts that depend on the platform: the archive, the SBOM and, on Linux, the image.
     #[arg(long)]
     platform_only: bool,
+    /// Write only the licenses of the program and its modules in Rust, for `deploy/Dockerfile`.
+    #[arg(long, requires = "output", conflicts_with_all = ["program", "platform_only"])]
+    licenses_only: bool,
 }
 
 /// Builds only the archive of a rehearsal, for the tests that extract it.
@@ -56,11 +60,16 @@ impl Release {
             program: None,
             rehearse: true,
             platform_only: false,
+            licenses_only: false,
         }
     }
 
     /// Builds and verifies the artifacts, and prints their sizes and paths.
     pub fn run(self) -> Result<()> {
+        if self.licenses_only {
+            let staging = Staging::new(self.output.as_deref(), false)?;
+            return licenses::install(&staging, &staging.output);
+        }
         ensure!(
             IS_LINUX || self.platform_only,
             "a complete release needs Linux; pass --platform-only on this system"

@@ -2,7 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
+use xshell::cmd;
 
 use super::Staging;
 use crate::{chart_module, guests, interpreters};
@@ -35,5 +36,11 @@ pub fn install(staging: &Staging, modules: &[PathBuf], prefix: &Path) -> Result<
         shell.copy_file(module, &folder)?;
     }
     shell.copy_file("host/build/interpreters/NOTICE", &folder)?;
+    // The interpreter's CPython comes without its license, which each installation of Python has too.
+    let script = "import sysconfig; print(sysconfig.get_path('stdlib'))";
+    let library = PathBuf::from(cmd!(shell, "python3 -c {script}").read()?);
+    shell
+        .copy_file(library.join("LICENSE.txt"), folder.join("python.LICENSE"))
+        .context("cannot copy the license of Python; use a complete installation")?;
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! The software bill of materials (SBOM) of the program and its built-in modules, in CycloneDX format.
 //!
-//! The source is `cargo tree`. Generators that read `cargo metadata` also list crates that only other members of the workspace enable.
+//! The source of the crates is `cargo tree`. Generators that read `cargo metadata` also list crates that only other members of the workspace enable.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,13 +8,15 @@ use anyhow::{Context as _, Result};
 use serde_json::{Value, json};
 use xshell::cmd;
 
-use super::{Staging, modules};
-use crate::cargo;
+use super::{Staging, embedded, modules};
 use crate::shared::rust_toolchain::TARGET;
+use crate::{cargo, guests};
 
 /// Writes the SBOM. It omits the dependencies of tests, build scripts and macros.
 pub fn build(staging: &Staging) -> Result<()> {
-    let text = format!("{:#}\n", document(&dependency_tree(staging)?)?);
+    let notices = guests::folder()?.join("chart.NOTICE");
+    let others = embedded::components(staging, &staging.shell.read_file(notices)?)?;
+    let text = format!("{:#}\n", document(&dependency_tree(staging)?, others)?);
     Ok(staging
         .shell
         .write_file(staging.artifact("cdx.json"), text)?)
@@ -52,8 +54,8 @@ fn dependency_tree(staging: &Staging) -> Result<String> {
     Ok(lines)
 }
 
-/// Converts the output of `cargo tree` to a CycloneDX document.
-fn document(tree: &str) -> Result<Value> {
+/// Converts the output of `cargo tree` to a CycloneDX document. The `others` count as dependencies of the program.
+fn document(tree: &str, others: Vec<Value>) -> Result<Value> {
     let mut components = BTreeMap::new();
     let mut edges = BTreeMap::<String, BTreeSet<String>>::new();
     let mut ancestors = Vec::<String>::new();
@@ -67,6 +69,14 @@ fn document(tree: &str) -> Result<Value> {
         edges.entry(purl.clone()).or_default();
         components.insert(purl.clone(), component);
         ancestors.push(purl);
+    }
+    for component in others {
+        let purl = component.get("purl").and_then(Value::as_str);
+        let purl = purl.context("a component has no package URL")?.to_owned();
+        if let Some(direct) = ancestors.first().and_then(|root| edges.get_mut(root)) {
+            direct.insert(purl.clone());
+        }
+        components.insert(purl, component);
     }
     let program = ancestors.first().and_then(|root| components.remove(root));
     let dependencies = edges
@@ -110,14 +120,14 @@ mod tests {
     #[test]
     fn a_shared_crate_is_listed_once_with_all_its_dependents() {
         let tree = "0|a v1 (/source)|MIT|\n1|b v2||\n2|c v3+x|MIT/ISC|\n1|c v3+x|MIT/ISC| (*)";
-        let sbom = document(tree).unwrap();
+        let sbom = document(tree, vec![json!({"purl": "pkg:npm/d"})]).unwrap();
         let [a, b, c] = ["pkg:cargo/a@1", "pkg:cargo/b@2", "pkg:cargo/c@3%2Bx"];
         assert_eq!(sbom["metadata"]["component"]["purl"], a);
         let components = sbom["components"].as_array().unwrap().iter();
         let licenses = Value::from_iter(components.map(|component| component["licenses"].clone()));
-        assert_eq!(licenses, json!([[], [{"expression": "MIT OR ISC"}]]));
+        assert_eq!(licenses, json!([[], [{"expression": "MIT OR ISC"}], null]));
         let expected = json!([
-            {"ref": a, "dependsOn": [b, c]},
+            {"ref": a, "dependsOn": [b, c, "pkg:npm/d"]},
             {"ref": b, "dependsOn": [c]},
             {"ref": c, "dependsOn": []},
         ]);
