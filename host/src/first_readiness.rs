@@ -1,4 +1,6 @@
 //! Gathers the facts for [a new replica's first readiness](configurator_core::first_readiness).
+//!
+//! Nothing else ties readiness to other replicas, and this module does so only once.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

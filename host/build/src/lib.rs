@@ -3,6 +3,8 @@
 //! A module's folder has the manifest of its language ([`Language::of`]). `Build::run` finds and runs the compilers, or reports the command
 //! that installs them. It encodes their output as a component, and checks that the component exports handlers and imports only what the
 //! host offers. Finally, it embeds provenance metadata.
+//!
+//! The crate installs nothing, calls no handler, and keeps generated code out of a module's sources.
 
 //!
 //! Without the feature `languages`, the crate has only what this workspace needs to build its own modules: the Rust toolchain and the

@@ -2,6 +2,9 @@
 //!
 //! A request passes `guard`, and becomes a `route`. A page asks a `reader` for data, which comes from `mirror`s: watched copies that
 //! start on first use. `live` renders an open page again when a mirror changes. Every request to the cluster uses the user's own client.
+//!
+//! The console keeps no content of watched objects. Like the commands, it shows a status as healthy only if the core's `evidence` finds
+//! that it still holds.
 
 mod actions;
 mod cause;

@@ -7,6 +7,14 @@
 //! A guest can only compute. It has no files, network or environment. Its clock is the call's `now` and its randomness comes from the
 //! call's `seed` and [key](runtime::GuestRuntime::with_random_key), so the same input and key give the same output.
 //!
+//! - A guest holds an async thread for at most two ticks of CPU time, 10 ms each by default, unless the caller asks to run the whole call
+//!   on its own thread.
+//! - A call that waits for memory holds no memory, and does not count toward `parallel_calls`.
+//! - A long call that waits for its next slice keeps its instance. `FairQueue` bounds their number, and no call waits for memory with a
+//!   turn.
+//! - No fixed limit of the engine undercuts a setting, because `instance_size` derives them from the settings.
+//! - Only the sandbox parses a handler's text, and no two texts share an instance.
+//!
 //! ```
 //! use configurator_guest::options::GuestOptions;
 //! use configurator_guest::runtime::GuestRuntime;

@@ -4,6 +4,8 @@
 //! queue, runs, executor and sinks, on an in-memory embedded API and stores. The simulator injects faults in front of the sinks, which
 //! execute requests. Time is virtual, so a one-minute backoff takes no real time.
 //!
+//! The simulator finds missing rules by playing again with a changed manifest. The host has no lenient mode.
+//!
 //! ```no_run
 //! use configurator_simulator::{Simulator, scenario::Scenario};
 //!

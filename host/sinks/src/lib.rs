@@ -1,4 +1,16 @@
 //! Sinks send requests to their servers and classify the failures.
+//!
+//! The core decides whether to retry. The sinks for Kubernetes and HTTP send a request once, and only the cluster's client repeats it after
+//! a 401, with a renewed credential. A store may resend a request within one operation, where that is safe:
+//!
+//! - Every store repeats a conditional write that conflicts with another writer.
+//! - The stores in the cluster resend a write up to three times after a 409 from admission.
+//! - The store on etcd resends after a transient error until the timeout expires, and after a new login. If etcd refuses a batch, it
+//!   resends each request separately.
+//! - The store on Vault resends a request that Vault did not execute, to another node or after a new login.
+//!
+//! Each failure of a command that may follow its start is an unknown outcome, which no run resends unless the command is repeatable. Only
+//! commands and HTTP writes have timeouts that may exceed half a Lease. A failure behind a kubelet is never an outage of the API.
 
 pub mod cipher;
 pub mod configstore;

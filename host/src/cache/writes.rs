@@ -1,4 +1,6 @@
 //! The point that every write of a Configurator passes. It makes the write visible to cached reads, and reports it to `own_writes`.
+//!
+//! This holds with or without a cache. Only inventories and Events bypass it.
 
 use std::sync::Arc;
 

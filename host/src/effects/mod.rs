@@ -8,6 +8,7 @@ pub mod executor;
 pub(crate) mod idempotency;
 pub(crate) mod open_call;
 pub mod parking;
+pub(crate) mod phrases;
 pub(crate) mod readiness;
 pub(crate) mod slow_servers;
 pub mod suspect_requests;

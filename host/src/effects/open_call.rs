@@ -2,6 +2,8 @@
 //!
 //! To the rest of the host, a call that asks for reads has suspended. Its round therefore passes the same checks and leaves the same
 //! records as any other. If the run reaches its next call without having waited, the open call continues instead.
+//!
+//! No call stays open while its run waits for anything else.
 
 use std::future::poll_fn;
 use std::pin::Pin;

@@ -6,6 +6,8 @@
 //! ```text
 //! effects/{uid of the configurator}/revision/last  Record
 //! ```
+//!
+//! The host that writes a Configurator's status stores this revision first. A stored revision passes the same checks as a declared one.
 
 pub(crate) mod bytes;
 pub(crate) mod modules;

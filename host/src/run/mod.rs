@@ -1,4 +1,6 @@
 //! Takes the run of one object through its phases or through a turn of its machine, and publishes its result.
+//!
+//! A chain persists nothing about a run. After a crash, the object gets a new run.
 
 pub(crate) mod current_call;
 pub mod driver;

@@ -10,8 +10,8 @@ use configurator_core::run::{Run, RunMember};
 use super::context::SetContext;
 use super::events::SetEvents;
 use super::live::LiveSet;
-use super::refusals::FIELD_CONFLICT_MESSAGE;
 use crate::cache::ReadCache;
+use crate::effects::phrases::FIELD_CONFLICT;
 use crate::telemetry::events::HostEvent;
 use crate::telemetry::metrics::SetMetrics;
 use crate::telemetry::redaction::Redactor;
@@ -88,10 +88,7 @@ impl<'a> DriftEvents<'a> {
         let conflicts = match conflict {
             None if key.partition().is_some() => " the store does not record the writer",
             None => " no field manager owns the fields that differed",
-            Some(conflict) => conflict
-                .split(FIELD_CONFLICT_MESSAGE)
-                .nth(1)
-                .unwrap_or(conflict),
+            Some(conflict) => conflict.split(FIELD_CONFLICT).nth(1).unwrap_or(conflict),
         };
         tracing::info!(configurator = %self.run.configurator().key, object = %owner.key, member = %self.redactor.display(key), "a member had drifted and was repaired");
         let emit_event = |reason: &'static str, message: String| {

@@ -1,6 +1,8 @@
 //! Inspects a set that no handler currently maintains. Reads the members and reports external changes to them.
 //!
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
+//!
+//! An inspection calls no handler, writes no member, and never overlaps with a run that uses the set.
 
 use std::collections::{BTreeSet, HashMap};
 

@@ -7,9 +7,8 @@ use configurator_core::graph::member::MemberKey;
 use crate::cluster::faults::is_immutable;
 use crate::cluster::race::Race;
 use crate::declaration::permissions::delegation;
+use crate::effects::phrases::{FIELD_CONFLICT, NO_DRY_RUN};
 
-/// The message text with which servers reject an apply that conflicts with another field manager.
-pub(super) const FIELD_CONFLICT_MESSAGE: &str = "Apply failed with";
 /// The message texts with which servers reject a role or a binding that grants too much.
 const ESCALATION_MESSAGES: [&str; 2] = [
     "attempting to grant RBAC permissions not currently held",
@@ -41,7 +40,7 @@ pub(super) fn names_removed_version(fault: &Fault) -> bool {
 impl Refusal {
     pub(super) fn of(fault: &Fault) -> Self {
         match (fault.kind, fault.status) {
-            (FaultKind::ResourceConflict, _) if fault.message.contains(FIELD_CONFLICT_MESSAGE) => {
+            (FaultKind::ResourceConflict, _) if fault.message.contains(FIELD_CONFLICT) => {
                 Self::FieldConflict
             }
             (FaultKind::ResourceConflict, _) => Self::Other,
@@ -155,7 +154,7 @@ pub(super) fn rehearsal(error: &kube::Error, plural: &str) -> Rehearsal {
     };
     if Race::of(error, plural) == Some(Race::Created) || exceeds_only_counts(&status.message) {
         Rehearsal::Passed
-    } else if ["cannot create resource", "does not support dry run"]
+    } else if ["cannot create resource", NO_DRY_RUN]
         .iter()
         .any(|phrase| status.message.contains(phrase))
     {

@@ -1,6 +1,8 @@
 //! Transient entries, which describe a step toward a set instead of its state. A migration Job is an example.
 //!
 //! Their names start with `transient#`. They are not part of a revision, and no limit on pruning applies to their members.
+//!
+//! A transient entry changes neither the digest of another entry nor a revision of the set.
 
 use configurator_core::desired::{DesiredEntry, DesiredSet};
 use configurator_core::graph::Graph;

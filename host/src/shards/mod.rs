@@ -5,6 +5,10 @@
 //!
 //! [`configurator_core::ring`] makes the decisions, and `Election` executes them on Leases. The rest of the host asks `Shards` which
 //! objects it owns, and whether it may still send a request.
+//!
+//! Only hosts with one number of shards hold shards at a time. Every write to the config store carries the fences of its shards, and every
+//! removal is conditional on the identity of what it removes. The start of a schedule and the text of a module belong to no shard, so their
+//! writes are conditional instead.
 
 mod claim_client;
 mod configurator_claim;

@@ -2,6 +2,9 @@
 //!
 //! Each reconciler puts its `handlers` into the `registry`. A cluster calls them through the `server`, after the `registrar` has written
 //! the `certificate`, the webhook `configuration` and the `conversions`. An `embedded` API calls them directly.
+//!
+//! Handlers run outside any run. The host executes only their reads, which record no dependency. It serves them before a worker starts, and
+//! stops them last. It never turns a conversion off, and owns no field of a converted CRD.
 
 mod certificate;
 mod configuration;

@@ -211,11 +211,7 @@ fn the_program_prints_in_one_place() {
             host/cli/src/output.rs
             host/guest/src/compiler.rs"#]],
     );
-    check(
-        &["host"],
-        r"terminal::(\{[^}]*)?[A-Z]{3}",
-        expect!["host/cli/src/style.rs"],
-    );
+    check(&["host"], r"terminal::(\{[^}]*)?[A-Z]{3}", expect![""]);
     check(&["host"], "quick_junit", expect!["host/cli/src/junit.rs"]);
 }
 
@@ -263,7 +259,7 @@ fn only_the_listed_files_open_a_file_for_writing() {
         r"fs::(write|copy)\(|File::create|\.(write|append)\(true\)|OFlags::(WRONLY|RDWR)|NamedTempFile",
         expect![[r#"
             host/build/src/module.rs
-            host/cli/src/compat/folder.rs
+            host/cli/src/migrate/folder.rs
             host/cli/src/recordings/archive.rs
             host/cluster/src/login/saved_tokens.rs
             host/files/src/lib.rs
@@ -492,9 +488,29 @@ fn cyclic_modules(folder: &str) -> BTreeSet<String> {
 }
 
 #[test]
-fn the_modules_of_the_host_and_the_embedded_api_form_no_cycle() {
-    for folder in HOST.into_iter().chain(["host/apiserver/src"]) {
+fn the_modules_of_the_host_the_program_and_the_embedded_api_form_no_cycle() {
+    for folder in HOST
+        .into_iter()
+        .chain(["host/apiserver/src", "host/cli/src"])
+    {
         assert_eq!(cyclic_modules(folder), BTreeSet::new(), "{folder}");
+    }
+}
+
+#[test]
+fn no_service_of_the_program_imports_a_command() {
+    let root = fs::read_to_string(workspace().join("host/cli/src/lib.rs")).unwrap();
+    let (services, _) = root.split_once("// The commands.").unwrap();
+    let is_service = |module: &str| services.contains(&format!("mod {module};"));
+    for (path, text) in sources("host/cli/src") {
+        let module = path.split(['/', '.']).nth(3).unwrap();
+        // An item of `lib.rs` counts as a command, because that file imports them all.
+        let mut commands = imported_modules(&text);
+        commands.retain(|imported| !is_service(imported));
+        assert!(
+            !is_service(module) || commands.is_empty(),
+            "{path} imports {commands:?}"
+        );
     }
 }
 

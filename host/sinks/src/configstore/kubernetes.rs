@@ -3,6 +3,9 @@
 //! A record carries the *term* of its last writer: the [`Fence`] that this host held. A host that finds another term confirms that its own
 //! fence is current, and then replaces the version of the record that it read. A new holder raises its fence before it stamps a record. An
 //! earlier holder therefore fails either the confirmation or the conditional write.
+//!
+//! The host stamps a record before it acts on it, and relies on atomic writes only within one record, as `layout` defines them. Every
+//! client of a host derives from the one that hides the store's Secrets.
 
 mod layout;
 mod record;

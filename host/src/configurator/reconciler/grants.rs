@@ -1,4 +1,6 @@
 //! Stops what runs when it loses a grant. A load checks only the newest generation, which may be broken, slow to load or being deleted.
+//!
+//! Both checks use the same functions.
 
 mod generation;
 mod leftover;

@@ -26,6 +26,7 @@ use super::change::{Approximation, ChangeAction};
 use super::diff::diff_objects;
 use super::{Journal, UnsentSink, dry_run_client};
 use crate::cluster::faults::{fault_of, is_immutable};
+use crate::effects::phrases::{FIELD_CONFLICT, NO_DRY_RUN};
 use crate::objects::text;
 use crate::sinks::kubernetes::{KubernetesSink, metadata};
 use crate::sinks::{Scope, Sink, misrouted};
@@ -296,7 +297,7 @@ impl DryRunKubernetes {
     ) -> Option<Approximation> {
         let creates = matches!(request.verb, KubernetesVerb::Create | KubernetesVerb::Apply);
         let needs_prerequisite = match fault.status? {
-            400 if fault.message.contains("does not support dry run") => {
+            400 if fault.message.contains(NO_DRY_RUN) => {
                 return Some(Approximation::NoDryRun);
             }
             409 => {
@@ -440,7 +441,7 @@ fn is_secret(request: &KubernetesRequest) -> bool {
 /// Returns whether a conflict involves only field managers that the planned object no longer has.
 fn has_only_former_managers(conflict: &Fault, planned: &Value) -> bool {
     let mut entries = objects_at(planned, "/metadata/managedFields");
-    conflict.message.contains("Apply failed with")
+    conflict.message.contains(FIELD_CONFLICT)
         && !entries.any(|entry| {
             conflict
                 .message

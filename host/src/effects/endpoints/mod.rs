@@ -1,4 +1,11 @@
 //! Provides the credentials of [named endpoints](configurator_core::endpoint), and removes them from responses.
+//!
+//! - Only this module and the HTTP sink that it wraps see a credential, or a response that may echo it.
+//! - Only the core's `run/endpoints.rs` completes an endpoint, from the run's own object. The authorization of a request covers the `POST`
+//!   of its login.
+//! - `secrets` checks a Secret's consent before any use, also before that of a cached token.
+//! - A request waits for its endpoint before the checks of its shard and its policies. After a 401, this module repeats it once, with a new
+//!   token.
 
 mod cache;
 mod call;

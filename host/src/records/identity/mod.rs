@@ -1,4 +1,7 @@
 //! The identity of watched objects across [restores](crate::restore).
+//!
+//! Records follow an object's current uids, and values that others have seen derive from its origin. A restored object never enters the
+//! queue until `restore` has written its records. An annotation can only make the host wait.
 
 mod arrivals;
 mod marks;

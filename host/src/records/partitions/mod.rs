@@ -2,6 +2,8 @@
 //!
 //! [`configurator_core::partition::succession`] decides. `deletion/partitions.rs` reports and removes old partitions, and `store_restore`
 //! carries them over.
+//!
+//! This module opens a partition before its first use. Only `store_restore` copies data between partitions.
 
 pub(crate) mod cluster;
 pub(crate) mod records;

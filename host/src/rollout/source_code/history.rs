@@ -6,6 +6,8 @@
 //! ```text
 //! effects/{uid of the configurator}/sources/{digest}  {"number", "source"}
 //! ```
+//!
+//! A text is in the config store before it first runs.
 
 use std::cmp::Reverse;
 use std::sync::Arc;

@@ -1,4 +1,6 @@
 //! The metrics of one Configurator.
+//!
+//! Its reconciler owns them, and withdraws them at its deletion. None has an object as a label.
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -10,6 +10,12 @@
 //!
 //! Only an [`Informer`] keeps objects in memory. The account is part of a [`Subject`], so accounts share nothing. The server ends each watch
 //! request within five minutes, and authorizes the next one again. [`Revocations`] shortens that time to seconds.
+//!
+//! - A subscriber's listing is at least as recent as its subscription. As an exception, a Configurator with a cache that has never run may
+//!   take its listing from a store.
+//! - A store answers only while its watch is open, and for at most five minutes after the server last authorized that watch.
+//! - A subscriber switches to an informer only when the store holds exactly what it has seen. A store answers a cache only once it shows
+//!   that Configurator's changes, which `history` tracks.
 
 mod connection;
 mod followers;
