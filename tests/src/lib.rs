@@ -12,6 +12,7 @@ pub mod endpoint;
 pub mod fake_module_source;
 pub mod gate;
 pub mod guests;
+pub mod guide;
 pub mod incidents;
 pub mod intercepted;
 pub mod loopback;

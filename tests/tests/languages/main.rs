@@ -12,6 +12,7 @@ mod case;
 mod ecosystem;
 mod edit_loop;
 mod errors;
+mod guides;
 mod javascript_source;
 mod paused_calls;
 mod public_charts;

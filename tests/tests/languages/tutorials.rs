@@ -1,4 +1,4 @@
-//! The tutorials and scripts that need no cluster. The tests in `walkthrough.rs` run `first-operator.md`.
+//! The tutorials and scripts that need no cluster. The tests in `walkthrough.rs` run `first-project.md`.
 
 use anyhow::Result;
 use configurator_tests::tutorial::{check_text, page, section};

@@ -1,4 +1,4 @@
-//! The first tutorial in each language, followed by the changes in a running host that `docs/how-to/languages.md` describes.
+//! The project tutorial in each language, followed by the changes in a running host that `docs/how-to/languages.md` describes.
 
 use std::fs;
 use std::path::PathBuf;
@@ -43,7 +43,7 @@ impl Walkthrough {
                 "Your first handler",
             )?,
             language => tutorial::variant(
-                &tutorial::page("docs/tutorials/first-operator.md")?,
+                &tutorial::page("docs/tutorials/first-project.md")?,
                 language,
             )?,
         };

@@ -3,6 +3,7 @@
 mod fields;
 mod kinds;
 mod pages;
+mod sdks;
 mod settings;
 
 use configurator_tests::guests::workspace;

@@ -145,9 +145,11 @@ impl<'a> Node<'a> {
         });
         let variables = Vec::from_iter(variables).join(" ");
         let (cache, program) = (guests::cache()?.join("modules"), &self.program);
+        // The image has the interpreters, which a test finds in its cache.
+        let caches = guests::cache()?.join("..");
         let script = format!(
             r#"#!/bin/sh
-            exec env -i {variables} HOSTNAME={name} CONFIGURATOR_METRICS_LISTEN=127.0.0.1:0 CONFIGURATOR_MODULE_CACHE={cache:?} \
+            exec env -i {variables} HOSTNAME={name} XDG_CACHE_HOME={caches:?} CONFIGURATOR_METRICS_LISTEN=127.0.0.1:0 CONFIGURATOR_MODULE_CACHE={cache:?} \
                 CONFIGURATOR_IN_CLUSTER=false CONFIGURATOR_KUBECONFIG="{root}/kubeconfig" {vault} \
                 {program:?} "$@"
             "#

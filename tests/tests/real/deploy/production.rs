@@ -1,4 +1,4 @@
-//! The tutorial "To production", on real servers.
+//! The tutorials that deploy an operator, on real servers.
 
 use std::fs;
 
@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result};
 use configurator_tests::controlplane::ControlPlaneOptions;
 use configurator_tests::operator::Operator;
 use configurator_tests::registry::RegistryServer;
-use configurator_tests::{guests, tutorial};
+use configurator_tests::{guests, guide, tutorial};
 use serde_json::json;
 
 use crate::deploy::cluster::{Cluster, file};
@@ -53,6 +53,31 @@ async fn the_production_tutorial_works() -> Result<()> {
         );
     }
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_first_tutorial_deploys_its_operator() -> Result<()> {
+    let cluster = Cluster::private(&ControlPlaneOptions::default()).await;
+    let mut node = Node::new(&cluster, "configurator")?;
+    let setup = format!(
+        "export KUBECONFIG={kubeconfig:?} PATH={kubectl:?}:{helm:?}:$PATH
+        REGISTRY=registry.invalid CHART={chart:?}",
+        kubeconfig = cluster.info.kubernetes.kubeconfig,
+        kubectl = node.programs(),
+        helm = guests::cache()?.join("bin"),
+        chart = file("deploy/helm/configurator"),
+    );
+    let page = tutorial::page("docs/tutorials/first-operator.md")?;
+    let handler = tutorial::section(&page, "4. Read another object")?;
+    let (operator, _) = handler.split_once("```console").context("no commands")?;
+    let text = format!("{operator}{}", tutorial::section(&page, "6. Deploy it")?);
+    let tutorial =
+        tokio::task::spawn_blocking(move || guide::check("first-deployment", &setup, &text));
+    let result = tokio::select! {
+        result = tutorial => result?,
+        result = node.run() => result,
+    };
+    result.with_context(|| node.logs().join("\n"))
 }
 
 #[test]
