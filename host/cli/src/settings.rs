@@ -92,9 +92,9 @@ pub struct Settings {
     pub secret_key_file: Option<PathBuf>,
     /// The key of the embedded secret store, in Base64. Takes precedence over `secret_key_file`.
     pub secret_key: Option<String>,
-    /// The settings for the [registries](../how-to/rollouts.md#registries) that the host pulls modules from.
+    /// The settings for the [registries](modules.md#registries) that the host pulls modules from.
     pub registries: RegistrySettings,
-    /// The folder for [copies of modules](../how-to/rollouts.md#copies), which the host uses when a source is unavailable. Defaults to
+    /// The folder for [copies of modules](modules.md#copies), which the host uses when a source is unavailable. Defaults to
     /// `~/.cache/configurator/copies`.
     pub module_copies: Option<PathBuf>,
     /// The folder in which the host [records every run](../how-to/debug-a-handler.md#record-the-run) for replay. If unset, the host records only Configurators

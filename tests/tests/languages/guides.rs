@@ -75,6 +75,19 @@ fn phases() -> Result<()> {
 }
 
 #[test]
+fn tests() -> Result<()> {
+    ["scenarios", "testing"]
+        .into_iter()
+        .try_for_each(check_guide)
+}
+
+#[test]
+fn operations() -> Result<()> {
+    let names = ["rollouts", "back-up-and-restore", "stores"];
+    names.into_iter().try_for_each(check_guide)
+}
+
+#[test]
 fn shorter_guides() -> Result<()> {
     let names = [
         "deletion",

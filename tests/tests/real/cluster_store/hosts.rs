@@ -285,7 +285,7 @@ async fn each_object_costs_the_published_requests() -> Result<()> {
         table.starts_with("| a chain | 0 / 0 | 0 / 0 | 0 / 0 | 0 / 0 |"),
         "{table}"
     );
-    let page = read(&workspace().join("docs/how-to/stores.md"))?;
+    let page = read(&workspace().join("docs/reference/stores.md"))?;
     assert!(
         page.contains(&table),
         "the page must have these rows:\n{table}"
