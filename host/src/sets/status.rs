@@ -6,6 +6,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use configurator_core::desired::marks;
+use configurator_core::fault::Fault;
 use configurator_core::graph::Graph;
 use configurator_core::graph::deletion::{Deletion, DeletionState};
 use configurator_core::graph::member::MemberKey;
@@ -271,6 +272,26 @@ pub(super) fn add_causes(status: &mut ObjectSetStatus, causes: &HashMap<String, 
             .and_then(cause_of)
             .unwrap_or(Cause::Member)
     });
+}
+
+/// Returns the status of a set whose inventory the host cannot open. It then knows nothing about the members.
+pub(super) fn of_refusal(
+    refusal: &Fault,
+    owner: &SetOwner,
+    before: Option<&ObjectSetStatus>,
+    now: Timestamp,
+) -> ObjectSetStatus {
+    let mut status = ObjectSetStatus {
+        state: State::Failed.name().to_owned(),
+        objects: before.map_or(0, |before| before.objects),
+        waiting_for: truncated(&refusal.message),
+        cause: Some(Cause::Request),
+        ..ObjectSetStatus::default()
+    };
+    let generation = before.map_or(0, |before| before.owner_generation);
+    complete(&mut status, owner, generation, None, before, now);
+    status.revision = before.and_then(|before| before.revision);
+    status
 }
 
 /// Adds the status fields that a plan does not determine.

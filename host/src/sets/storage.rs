@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use configurator_core::fault::Fault;
+use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::Inventory;
 use configurator_core::graph::members::Members;
 
@@ -12,6 +12,7 @@ use super::inventory::LoadedInventory;
 use super::live::LiveSet;
 use super::registry::Sets;
 use super::status;
+use crate::clock::SharedClock;
 use crate::resource::object_set::{ObjectSetStatus, SetOwner};
 use crate::shards::Permit;
 use crate::telemetry::metrics::MemberCounts;
@@ -22,6 +23,7 @@ pub(super) struct SetStorage<'a> {
     sets: &'a Sets,
     permit: Option<&'a Permit>,
     redactor: &'a Arc<Redactor>,
+    clock: &'a SharedClock,
     is_preview: bool,
 }
 
@@ -31,20 +33,52 @@ impl<'a> SetStorage<'a> {
             sets: context.sets,
             permit: context.permit,
             redactor: context.redactor,
+            clock: context.clock,
             is_preview: context.journal.is_some(),
         }
     }
 
     pub(super) async fn load(&self, owner: &SetOwner) -> Result<Box<LiveSet>, Fault> {
         let fences = Permit::fences_of(self.permit);
-        Ok(self.reopen(self.sets.inventories.load(owner, fences).await?))
+        let loaded = self.sets.inventories.load(owner, fences).await;
+        self.open(owner, loaded).await
     }
 
     /// Works like [`load`](Self::load), but sends no request if the lists of the takeover have the set. Call [`stamp`](Self::stamp) before
     /// you act on a member.
     pub(super) async fn load_listed(&self, owner: &SetOwner) -> Result<Box<LiveSet>, Fault> {
         let fences = Permit::fences_of(self.permit);
-        Ok(self.reopen(self.sets.inventories.load_listed(owner, fences).await?))
+        let loaded = self.sets.inventories.load_listed(owner, fences).await;
+        self.open(owner, loaded).await
+    }
+
+    async fn open(
+        &self,
+        owner: &SetOwner,
+        loaded: Result<LoadedInventory, Fault>,
+    ) -> Result<Box<LiveSet>, Fault> {
+        let fault = match loaded {
+            Ok(loaded) => return Ok(self.reopen(loaded)),
+            Err(fault) => fault,
+        };
+        if fault.kind == FaultKind::ResourceGeneric && !self.is_preview {
+            Box::pin(self.report_refusal(owner, &fault)).await?;
+        }
+        Err(fault)
+    }
+
+    /// Replaces the status of an inventory that the host cannot open, which would otherwise stay `Ready`.
+    async fn report_refusal(&self, owner: &SetOwner, refusal: &Fault) -> Result<(), Fault> {
+        self.wait_for_permit().await;
+        let status = |before: Option<&ObjectSetStatus>| {
+            let status = status::of_refusal(refusal, owner, before, self.clock.now());
+            self.redactor.pass(status)
+        };
+        match self.sets.inventories.publish_unopened(owner, status).await {
+            // The run waits for the server, and then tries again. Any other failure must not hide the refusal.
+            Err(fault) if fault.kind.is_outage() => Err(fault),
+            _ => Ok(()),
+        }
     }
 
     /// Locks the earlier holders of the shard out of a set, unless that has happened.

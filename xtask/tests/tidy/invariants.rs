@@ -334,6 +334,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/src/sets/pre_terminate.rs
             host/src/sets/recorder.rs
             host/src/sets/set_run/reconcile.rs
+            host/src/sets/storage.rs
             host/src/sets/stores/actions.rs
             host/src/sets/stores/mod.rs
             host/src/sets/stores/poll.rs

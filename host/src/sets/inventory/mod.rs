@@ -385,6 +385,29 @@ impl InventoryStore {
         Ok(())
     }
 
+    /// Writes the status of an inventory without trusting its spec. `status` receives the stored one.
+    pub(super) async fn publish_unopened(
+        &self,
+        owner: &SetOwner,
+        status: impl FnOnce(Option<&ObjectSetStatus>) -> Redacted<ObjectSetStatus>,
+    ) -> Result<(), Fault> {
+        let name = self.name_of(owner);
+        let found = self.api(&name.namespace).get_opt(&name.name).await;
+        let found =
+            found.map_err(|error| fault_of(&format!("the ObjectSet {name}"), false, &error))?;
+        let Some(found) = found else {
+            return Ok(());
+        };
+        let mut head = self.page(&name, owner, 0);
+        head.uid = found.metadata.uid.unwrap_or_default();
+        head.resource_version = found.metadata.resource_version;
+        let mut stored = self.blank(owner);
+        stored.pages = vec![head];
+        stored.status = found.status;
+        let status = status(stored.status.as_ref());
+        self.publish(&mut stored, status).await
+    }
+
     /// Writes the status of a set, unless the status is unchanged or the inventory does not exist.
     ///
     /// # Errors

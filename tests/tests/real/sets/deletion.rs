@@ -139,6 +139,9 @@ on_both!(
         let scene = scene.restart().await?;
         let failure = scene.failure("web").await?;
         assert!(failure.contains("has the sequence number 1, but the config store has recorded 2"), "{failure}");
+        let status = scene.object_set("web").await?.unwrap().status.unwrap();
+        assert_eq!((status.state.as_str(), status.ready), ("Failed", 0));
+        assert!(status.waiting_for.contains("has the sequence number 1"), "{status:?}");
         scene.world.stop().await
     }
 );
@@ -159,6 +162,12 @@ on_both!(
         let failure = scene.failure("web").await?;
         assert!(failure.contains("was changed by something other than a host"), "{failure}");
         assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "1");
+        scene.until_state("web", "Failed").await?;
+        // The repair leaves the status to the host.
+        scene.patch_externally("configurator.dev/v1alpha1", "ObjectSet", &name, json!({"spec": {"members": set.spec.members}})).await?;
+        scene.owner("web", json!([entry("a", "3")])).await?;
+        scene.until_state("web", "Ready").await?;
+        assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "3");
         scene.world.stop().await
     }
 );
