@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use configurator_core::desired::marks::SetId;
 use configurator_core::document::Document;
-use configurator_core::fault::Fault;
+use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::MemberOwner;
 use configurator_core::machine::action::Role;
@@ -15,6 +15,7 @@ use configurator_core::rounds::member_of;
 use configurator_core::run::{Run, RunMember};
 use serde_json::Value;
 
+use super::abandonment::reason_of;
 use super::actions::{MemberActions, object_in};
 use super::context::SetContext;
 use super::faults::invalid;
@@ -81,7 +82,16 @@ impl<'a> MemberReader<'a> {
         }
         let members = match self.sets.peek(&owner.uid, |set| find(set, &entries)) {
             Some(members) => members,
-            None => Box::pin(self.find_stored(owner, &entries)).await?,
+            None => match Box::pin(self.find_stored(owner, &entries)).await {
+                // The host abandons a set only after the handler has returned, so a damaged inventory must not stop the handler.
+                Err(fault)
+                    if fault.kind == FaultKind::ResourceGeneric
+                        && reason_of(&owner.object.to_value()).is_some() =>
+                {
+                    HashMap::new()
+                }
+                found => found?,
+            },
         };
         let mut plan = plan.clone();
         let (mut size, limit) = (0, self.run.configurator().limits.input_size);

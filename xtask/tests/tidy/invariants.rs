@@ -330,6 +330,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/src/sets/abandonment.rs
             host/src/sets/actions.rs
             host/src/sets/inspection.rs
+            host/src/sets/member_reads.rs
             host/src/sets/permissions.rs
             host/src/sets/pre_terminate.rs
             host/src/sets/recorder.rs

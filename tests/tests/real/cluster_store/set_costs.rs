@@ -9,6 +9,7 @@ use configurator_host::sinks::configstore::ConfigStore as _;
 use configurator_tests::world::{World, apply};
 use expect_test::expect;
 use k8s_openapi::api::core::v1::ConfigMap;
+use kube::api::{Patch, PatchParams};
 use kube::{Api, ResourceExt as _};
 use serde_json::{Value, json};
 
@@ -162,14 +163,42 @@ async fn each_stage_of_a_set_costs_the_published_requests() -> Result<()> {
     world.stop().await
 }
 
-#[tokio::test(start_paused = true)]
-async fn reading_a_member_costs_no_request() -> Result<()> {
+/// Returns an operator whose handler reads its first member.
+async fn member_reader() -> Result<Operator> {
     let member =
         json!({"extension": "configurator.dev/member", "verb": "get", "target": "{name}-0"});
     let read = json!({"reads": [{"name": "member", "extension": member}]});
     let scripts = json!({"scripts": [read, {"desiredAt": "/spec/set"}]});
     let phase = json!({"name": "root", "pipeline": [{"name": "root", "parameters": scripts}]});
-    let operator = Operator::with(&json!({"chain": {"phases": [phase]}})).await?;
+    Operator::with(&json!({"chain": {"phases": [phase]}})).await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_handler_that_reads_members_can_abandon_a_damaged_set() -> Result<()> {
+    let operator = member_reader().await?;
+    let world = operator.site.start().await?;
+    operator.change(&world, &["1"]).await?;
+    world.stop().await?;
+    let sets: Api<ObjectSet> = Api::default_namespaced(operator.site.wire.direct.clone());
+    let (name, params) = (
+        operator.set_of("o0").await?.name_any(),
+        PatchParams::default(),
+    );
+    let damage = json!({"spec": {"members": []}});
+    sets.patch(&name, &params, &Patch::Merge(damage)).await?;
+    let abandon = json!({"metadata": {"annotations": {"configurator.dev/abandon-set": "damaged"}}});
+    let owners = &operator.site.things.api;
+    owners.patch("o0", &params, &Patch::Merge(abandon)).await?;
+    let world = operator.site.start_unsettled().await?;
+    tokio::time::sleep(Duration::from_secs(30)).await;
+    assert!(sets.get_opt(&name).await?.is_none());
+    assert_eq!(operator.text_of("o0-0").await?, "1");
+    world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn reading_a_member_costs_no_request() -> Result<()> {
+    let operator = member_reader().await?;
     let world = operator.site.start().await?;
     operator.change(&world, &["1"]).await?;
     tokio::time::sleep(Duration::from_secs(70)).await;
