@@ -90,9 +90,6 @@ async fn delayed_runs_share_a_part_of_the_response_memory() -> Result<()> {
         });
         world.apply(&large).await?;
     }
-    for number in 0..5 {
-        world.apply(&object(&format!("web-{number}"))).await?;
-    }
     // The second phase receives 3 MB of responses, and the sink refuses its request.
     let mut configurator = scripted("large", json!({}));
     let spec = &mut configurator["spec"];
@@ -105,10 +102,19 @@ async fn delayed_runs_share_a_part_of_the_response_memory() -> Result<()> {
     spec["capabilities"]["kubernetes"] = json!([{"apiGroups": [""], "resources": ["configmaps"], "namespaces": ["*"], "verbs": ["list"]}]);
     spec["retry"] = json!({"maxAttempts": 1, "initialDelay": "10ms", "maxDelay": "100ms"});
     world.apply(&configurator).await?;
+    // The first two objects arrive one by one, because a run cannot pause while the reads of others fill the memory.
+    for number in 0..5 {
+        world.apply(&object(&format!("web-{number}"))).await?;
+        let bytes = 3_000_000 * (number + 1).min(2);
+        world
+            .until("the first runs to pause", || async {
+                Ok(paused.0.lock().unwrap().peak >= bytes)
+            })
+            .await?;
+    }
     world
-        .until("one run restarts and two are paused", || async {
-            let runs = paused.0.lock().unwrap();
-            Ok(runs.restarts > 0 && runs.bytes_by_run.len() >= 2)
+        .until("a run to restart", || async {
+            Ok(paused.0.lock().unwrap().restarts > 0)
         })
         .await?;
     is_recovered.store(true, Ordering::Relaxed);
