@@ -3,7 +3,7 @@
 //! This crate embeds the SDKs. A new module therefore matches the host that created it, and needs no published SDK or download.
 
 mod kind;
-mod renaming;
+mod placeholders;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -13,7 +13,7 @@ use toml::{Table, Value};
 
 #[doc(hidden)]
 pub use self::kind::{CustomKind, InvalidKind};
-use self::renaming::Renaming;
+use self::placeholders::Placeholders;
 use crate::error::BuildError;
 use crate::language::Language;
 use crate::name;
@@ -198,11 +198,16 @@ impl Scaffold {
             let parts = ["common", self.dialect()].map(|part| {
                 embedded::<Sdks>(&format!("templates/{}/{part}", self.template.name()))
             });
-            let kinds = self.template.kind().zip(kind);
-            let renaming = kinds.map(|(old, new)| Renaming::new(old, new, &parts.concat()));
+            let default = CustomKind::new(self.template, None, None, None).ok();
+            let placeholders = default.map(|default| {
+                Placeholders::new(kind.unwrap_or(&default), &default.kind, &parts.concat())
+            });
             for mut part in parts {
-                if let Some(renaming) = &renaming {
-                    part = part.into_iter().map(|file| renaming.apply(file)).collect();
+                if let Some(placeholders) = &placeholders {
+                    part = part
+                        .into_iter()
+                        .map(|file| placeholders.apply(file))
+                        .collect();
                 }
                 let added = self.renamed(part, PLACEHOLDER);
                 files.retain(|(name, _)| added.iter().all(|(other, _)| other != name));

@@ -1,10 +1,10 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
-metadata: {name: apps.example.org}
+metadata: {name: mykinds.example.org}
 spec:
   group: example.org
   scope: Namespaced
-  names: {kind: App, plural: apps}
+  names: {kind: MyKind, plural: mykinds}
   versions:
     - name: v1
       served: true

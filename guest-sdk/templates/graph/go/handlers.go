@@ -1,4 +1,4 @@
-// Package handlers gives every App a Deployment, and a Service when the Deployment is ready.
+// Package handlers gives every MyKind a Deployment, and a Service when the Deployment is ready.
 package handlers
 
 import (
@@ -9,15 +9,15 @@ import (
 type object = map[string]any
 
 func init() {
-	configurator.Register(configurator.Handler{Name: "root", Run: root, Description: "Returns the objects of an App."})
+	configurator.Register(configurator.Handler{Name: "root", Run: root, Description: "Returns the objects of a MyKind."})
 }
 
 func root(input *configurator.Input) (*configurator.Output, error) {
-	app := input.ObjectJSON()
-	name := app.At("metadata", "name").Text()
-	metadata := object{"namespace": app.At("metadata", "namespace").Text(), "name": name}
+	myobject := input.ObjectJSON()
+	name := myobject.At("metadata", "name").Text()
+	metadata := object{"namespace": myobject.At("metadata", "namespace").Text(), "name": name}
 	labels := object{"app": name}
-	container := object{"name": "app", "image": app.At("spec", "image").Text()}
+	container := object{"name": "app", "image": myobject.At("spec", "image").Text()}
 	deployment := object{
 		"apiVersion": "apps/v1",
 		"kind":       "Deployment",

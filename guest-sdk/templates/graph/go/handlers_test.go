@@ -8,8 +8,8 @@ import (
 )
 
 func TestTheServiceWaitsForTheDeployment(t *testing.T) {
-	app := object{"metadata": object{"namespace": "shop", "name": "web"}, "spec": object{"image": "nginx:1"}}
-	output, err := configurator.Call("root", configuratortest.Input(app))
+	myobject := object{"metadata": object{"namespace": "shop", "name": "web"}, "spec": object{"image": "nginx:1"}}
+	output, err := configurator.Call("root", configuratortest.Input(myobject))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-// Gives every App a Deployment, and a Service when the Deployment is ready.
+// Gives every MyKind a Deployment, and a Service when the Deployment is ready.
 
 import { desiredEntry, desiredSet, handlers, Output } from 'configurator-sdk';
 
@@ -23,4 +23,4 @@ export function root(input) {
   );
 }
 
-export default handlers({ root: { run: root, description: 'Returns the objects of an App.' } });
+export default handlers({ root: { run: root, description: 'Returns the objects of a MyKind.' } });

@@ -1,9 +1,9 @@
-"""Gives every App a Deployment, and a Service when the Deployment is ready."""
+"""Gives every MyKind a Deployment, and a Service when the Deployment is ready."""
 
 from configurator_sdk import Input, Output, desired_entry, desired_set, handler
 
 
-@handler("root", description="Returns the objects of an App.")
+@handler("root", description="Returns the objects of a MyKind.")
 def root(input: Input) -> Output:
     metadata = {"namespace": input.metadata["namespace"], "name": input.metadata["name"]}
     labels = {"app": metadata["name"]}

@@ -1,13 +1,13 @@
-// Gives every App a Deployment, and a Service when the Deployment is ready.
+// Gives every MyKind a Deployment, and a Service when the Deployment is ready.
 
 import { desiredEntry, desiredSet, handlers, type Input, Output } from 'configurator-sdk';
 
-interface App {
+interface MyType {
   metadata: { namespace: string; name: string };
   spec: { image: string };
 }
 
-export function root(input: Input<App>): Output {
+export function root(input: Input<MyType>): Output {
   const { namespace, name } = input.object.metadata;
   const labels = { app: name };
   const deployment = {
@@ -25,4 +25,4 @@ export function root(input: Input<App>): Output {
   );
 }
 
-export default handlers({ root: { run: root, description: 'Returns the objects of an App.' } });
+export default handlers({ root: { run: root, description: 'Returns the objects of a MyKind.' } });

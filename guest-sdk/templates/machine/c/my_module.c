@@ -1,17 +1,17 @@
-/* Stages a Release, waits for its approval, and publishes it. */
+/* Stages a MyKind, waits for its approval, and publishes it. */
 #include <configurator_sdk.h>
 
 /* Writes the version to the ConfigMap of an environment. */
-static const cfgr_error *deploy(cfgr_json release, const char *environment, cfgr_output *output) {
+static const cfgr_error *deploy(cfgr_json myobject, const char *environment, cfgr_output *output) {
     const char *namespace, *name;
-    CFGR_TRY(cfgr_need_string(release, "/metadata/namespace", &namespace));
-    CFGR_TRY(cfgr_need_string(release, "/metadata/name", &name));
+    CFGR_TRY(cfgr_need_string(myobject, "/metadata/namespace", &namespace));
+    CFGR_TRY(cfgr_need_string(myobject, "/metadata/name", &name));
     name = cfgr_concat(name, "-", environment);
     cfgr_json body = CFGR_OBJECT(
         {"apiVersion", cfgr_string("v1")},
         {"kind", cfgr_string("ConfigMap")},
         {"metadata", CFGR_OBJECT({"namespace", cfgr_string(namespace)}, {"name", cfgr_string(name)})},
-        {"data", CFGR_OBJECT({"version", cfgr_at(release, "/spec/version")})});
+        {"data", CFGR_OBJECT({"version", cfgr_at(myobject, "/spec/version")})});
     cfgr_output_request(output, "deploy", cfgr_kubernetes_apply(CFGR_CONFIG_MAP, namespace, name, body));
     return NULL;
 }

@@ -2,7 +2,7 @@ apiVersion: configurator.dev/v1alpha1
 kind: ClusterConfigurator
 metadata: {name: my-module}
 spec:
-  watch: {apiVersion: example.org/v1, kind: Release}
+  watch: {apiVersion: example.org/v1, kind: MyKind}
   module: {file: my_module.wasm}
   # The host keeps the conditions Ready, Reconciling and Stalled on each object.
   statusConditions: true

@@ -1,10 +1,10 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
-metadata: {name: releases.example.org}
+metadata: {name: mykinds.example.org}
 spec:
   group: example.org
   scope: Namespaced
-  names: {kind: Release, plural: releases}
+  names: {kind: MyKind, plural: mykinds}
   versions:
     - name: v1
       served: true
@@ -22,7 +22,7 @@ spec:
                 version:
                   type: string
                   # An approval must apply to the version that was staged.
-                  x-kubernetes-validations: [{rule: self == oldSelf, message: "the version is immutable; create another Release"}]
+                  x-kubernetes-validations: [{rule: self == oldSelf, message: "the version is immutable; create another MyKind"}]
             # The host stores the progress of the machine here.
             status:
               type: object

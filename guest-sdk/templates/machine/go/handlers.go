@@ -1,4 +1,4 @@
-// Package handlers stages a Release, waits for its approval, and publishes it.
+// Package handlers stages a MyKind, waits for its approval, and publishes it.
 package handlers
 
 import (
@@ -33,14 +33,14 @@ func publish(input *configurator.Input) (*configurator.Output, error) {
 }
 
 // deploy writes the version to the ConfigMap of an environment.
-func deploy(release configurator.JSON, environment string) *configurator.Output {
-	namespace := release.At("metadata", "namespace").Text()
-	name := release.At("metadata", "name").Text() + "-" + environment
+func deploy(myobject configurator.JSON, environment string) *configurator.Output {
+	namespace := myobject.At("metadata", "namespace").Text()
+	name := myobject.At("metadata", "name").Text() + "-" + environment
 	body := object{
 		"apiVersion": "v1",
 		"kind":       "ConfigMap",
 		"metadata":   object{"namespace": namespace, "name": name},
-		"data":       object{"version": release.At("spec", "version").Text()},
+		"data":       object{"version": myobject.At("spec", "version").Text()},
 	}
 	return configurator.NewOutput(configurator.Request{Name: "deploy", Operation: kubernetes.ConfigMap.Apply(namespace, name, body)})
 }

@@ -1,4 +1,4 @@
-// Stages a Release, waits for its approval, and publishes it.
+// Stages a MyKind, waits for its approval, and publishes it.
 
 import { handlers, Output, request } from 'configurator-sdk';
 import { CONFIG_MAP } from 'configurator-sdk/kubernetes';

@@ -7,7 +7,7 @@ import { Input } from 'configurator-sdk';
 
 import { approve } from './index.js';
 
-test('a Release waits for its approval', () => {
+test('a MyKind waits for its approval', () => {
   assert.equal(approve(Input.of()).toWire().outcome.tag, 'wait');
 });
 

@@ -1,4 +1,4 @@
-"""Stages a Release, waits for its approval, and publishes it."""
+"""Stages a MyKind, waits for its approval, and publishes it."""
 
 from configurator_sdk import Input, Output, handler, request
 from configurator_sdk.kubernetes import CONFIG_MAP

@@ -8,7 +8,7 @@ from my_module import approve
 
 
 class TestApprove(unittest.TestCase):
-    def test_a_release_waits_for_its_approval(self):
+    def test_a_myobject_waits_for_its_approval(self):
         self.assertIsInstance(approve(Input.of()).to_wire().outcome, wire.Outcome_Wait)
 
     def test_an_approval_completes_the_step(self):

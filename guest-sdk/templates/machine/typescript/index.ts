@@ -1,18 +1,18 @@
-// Stages a Release, waits for its approval, and publishes it.
+// Stages a MyKind, waits for its approval, and publishes it.
 
 import { handlers, type Input, Output, request } from 'configurator-sdk';
 import { CONFIG_MAP } from 'configurator-sdk/kubernetes';
 
-interface Release {
+interface MyType {
   metadata: { namespace: string; name: string };
   spec: { version: string };
 }
 
-export function stage(input: Input<Release>): Output {
+export function stage(input: Input<MyType>): Output {
   return deploy(input.object, 'staging');
 }
 
-export function approve(input: Input<Release>): Output {
+export function approve(input: Input<MyType>): Output {
   // The host calls this handler again when the signal arrives.
   if (input.context.cause.kind === 'signal') {
     return new Output();
@@ -20,12 +20,12 @@ export function approve(input: Input<Release>): Output {
   return new Output().wait({ signals: ['approved'] });
 }
 
-export function publish(input: Input<Release>): Output {
+export function publish(input: Input<MyType>): Output {
   return deploy(input.object, 'live');
 }
 
 /** Writes the version to the ConfigMap of an environment. */
-function deploy({ metadata, spec }: Release, environment: string): Output {
+function deploy({ metadata, spec }: MyType, environment: string): Output {
   const { namespace } = metadata;
   const name = `${metadata.name}-${environment}`;
   const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace, name }, data: { version: spec.version } };

@@ -4,15 +4,15 @@ metadata: {name: my-module}
 spec:
   watch:
     apiVersion: example.org/v1
-    kind: App
+    kind: MyKind
     # To also run at fixed times, even if the host restarts just then:
     # schedule: {cron: "30 2 * * *", catchUp: true}
   module: {file: my_module.wasm}
-  # The kinds in the set that the handler `reconcile` returns, in the namespace of each App.
+  # The kinds in the set that the handler `reconcile` returns, in the namespace of each MyKind.
   manages: [{apiVersion: apps/v1, kind: Deployment}]
-  # A finalizer keeps a deleted App until this handler has succeeded.
+  # A finalizer keeps a deleted MyKind until this handler has succeeded.
   deletion: {phases: [{name: cleanup}]}
   # The host adds the conditions Ready, Reconciling and Stalled to those of the handler.
   statusConditions: true
   capabilities:
-    configstore: [{prefixes: ["basic/apps."], verbs: [update, delete]}]
+    configstore: [{prefixes: ["basic/mykinds."], verbs: [update, delete]}]

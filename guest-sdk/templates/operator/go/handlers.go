@@ -1,4 +1,4 @@
-// Package handlers gives every App a Deployment, and publishes its image in the config store.
+// Package handlers gives every MyKind a Deployment, and publishes its image in the config store.
 package handlers
 
 import (
@@ -17,8 +17,8 @@ func init() {
 	)
 }
 
-// reconcile returns what should exist for an App, and its status.
-func reconcile(app *App, cluster *configurator.Cluster) (*configurator.Output, error) {
+// reconcile returns what should exist for a MyKind, and its status.
+func reconcile(myobject *MyKind, cluster *configurator.Cluster) (*configurator.Output, error) {
 	var observed appsv1.Deployment
 	if _, err := cluster.Member("deployment", &observed); err != nil {
 		return nil, err
@@ -27,35 +27,35 @@ func reconcile(app *App, cluster *configurator.Cluster) (*configurator.Output, e
 	if conditions.IsTrue(observed, "Available") {
 		available.Status, available.Reason = "True", "Running"
 	}
-	available, err := available.For(app, cluster.Input.Context.Now)
+	available, err := available.For(myobject, cluster.Input.Context.Now)
 	if err != nil {
 		return nil, err
 	}
-	return configurator.Desired(map[string]any{"deployment": deployment(app)}).
-		Request(configurator.Request{Name: "publish", Operation: key(app).Put(app.Spec.Image)}).
-		Status(AppStatus{Conditions: []conditions.Condition{available}}), nil
+	return configurator.Desired(map[string]any{"deployment": deployment(myobject)}).
+		Request(configurator.Request{Name: "publish", Operation: key(myobject).Put(myobject.Spec.Image)}).
+		Status(MyKindStatus{Conditions: []conditions.Condition{available}}), nil
 }
 
 // cleanup removes what is outside the desired set. The host deletes the Deployment.
-func cleanup(app *App, _ *configurator.Cluster) (*configurator.Output, error) {
-	return configurator.NewOutput(configurator.Request{Name: "unpublish", Operation: key(app).Delete()}), nil
+func cleanup(myobject *MyKind, _ *configurator.Cluster) (*configurator.Output, error) {
+	return configurator.NewOutput(configurator.Request{Name: "unpublish", Operation: key(myobject).Delete()}), nil
 }
 
-func key(app *App) configstore.Basic {
-	return configstore.Basic("apps." + app.Namespace + "." + app.Name)
+func key(myobject *MyKind) configstore.Basic {
+	return configstore.Basic("mykinds." + myobject.Namespace + "." + myobject.Name)
 }
 
-func deployment(app *App) *appsv1.Deployment {
-	labels := map[string]string{"app": app.Name}
+func deployment(myobject *MyKind) *appsv1.Deployment {
+	labels := map[string]string{"app": myobject.Name}
 	return &appsv1.Deployment{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "apps/v1", Kind: "Deployment"},
-		ObjectMeta: metav1.ObjectMeta{Name: app.Name},
+		ObjectMeta: metav1.ObjectMeta{Name: myobject.Name},
 		Spec: appsv1.DeploymentSpec{
-			Replicas: app.Spec.Replicas,
+			Replicas: myobject.Spec.Replicas,
 			Selector: &metav1.LabelSelector{MatchLabels: labels},
 			Template: corev1.PodTemplateSpec{
 				ObjectMeta: metav1.ObjectMeta{Labels: labels},
-				Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: app.Spec.Image}}},
+				Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: myobject.Spec.Image}}},
 			},
 		},
 	}

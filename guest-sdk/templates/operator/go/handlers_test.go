@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-var web = &App{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "1"}, Spec: AppSpec{Image: "nginx:1"}}
+var web = &MyKind{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web", UID: "1"}, Spec: MyKindSpec{Image: "nginx:1"}}
 
 func TestAvailabilityFollowsTheDeployment(t *testing.T) {
 	for _, want := range []string{"True", "False"} {
@@ -18,7 +18,7 @@ func TestAvailabilityFollowsTheDeployment(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := output.Statuses[0].Status.(AppStatus).Conditions[0].Status; got != want {
+		if got := output.Statuses[0].Status.(MyKindStatus).Conditions[0].Status; got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
@@ -26,7 +26,7 @@ func TestAvailabilityFollowsTheDeployment(t *testing.T) {
 
 func TestTheCleanupDeletesTheKey(t *testing.T) {
 	output, err := cleanup(web, nil)
-	if err != nil || output.Requests[0].String() != "unpublish: config delete basic apps.shop.web" {
+	if err != nil || output.Requests[0].String() != "unpublish: config delete basic mykinds.shop.web" {
 		t.Errorf("got %v, %v", output, err)
 	}
 }

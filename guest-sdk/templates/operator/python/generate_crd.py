@@ -4,7 +4,7 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from app_types import App
+from myobject_types import MyType
 from mashumaro.jsonschema import build_json_schema
 from mashumaro.jsonschema.plugins import DocstringDescriptionPlugin
 
@@ -23,7 +23,7 @@ def structural(schema: dict[str, Any]) -> dict[str, Any]:
     return schema | {key: structural(schema[key]) for key in ("items", "additionalProperties") if key in schema}
 
 
-root = structural(build_json_schema(App, plugins=[DocstringDescriptionPlugin()]).to_dict())
+root = structural(build_json_schema(MyType, plugins=[DocstringDescriptionPlugin()]).to_dict())
 root["properties"]["status"]["properties"]["conditions"] |= {"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["type"]}
 # Until the host reports, tools such as `helm install --wait` keep waiting.
 root["properties"]["status"]["default"] = {"observedGeneration": -1}
@@ -31,8 +31,8 @@ version = {"name": "v1", "served": True, "storage": True, "subresources": {"stat
 crd = {
     "apiVersion": "apiextensions.k8s.io/v1",
     "kind": "CustomResourceDefinition",
-    "metadata": {"name": "apps.example.org"},
-    "spec": {"group": "example.org", "scope": "Namespaced", "names": {"kind": "App", "plural": "apps"}, "versions": [version]},
+    "metadata": {"name": "mykinds.example.org"},
+    "spec": {"group": "example.org", "scope": "Namespaced", "names": {"kind": "MyKind", "plural": "mykinds"}, "versions": [version]},
 }
 folder = Path(__file__).parent
-(folder / "crds/example.org_apps.yaml").write_text(yaml.safe_dump(crd, sort_keys=False) + (folder / "conversion.txt").read_text())
+(folder / "crds/example.org_mykinds.yaml").write_text(yaml.safe_dump(crd, sort_keys=False) + (folder / "conversion.txt").read_text())

@@ -1,4 +1,4 @@
-"""Gives every App a Deployment, and publishes its image in the config store."""
+"""Gives every MyKind a Deployment, and publishes its image in the config store."""
 
 from typing import Any
 
@@ -8,33 +8,33 @@ from configurator_sdk.configstore import Basic
 
 
 @reconciler
-def reconcile(app: Object, cluster: Cluster) -> Output:
-    """Returns what should exist for an App, and its status."""
+def reconcile(myobject: Object, cluster: Cluster) -> Output:
+    """Returns what should exist for a MyKind, and its status."""
     is_available = conditions.is_true(cluster.member("deployment"), "Available")
-    available = conditions.for_object(app, cluster.input.context.now, "Available", is_available, "Running" if is_available else "Waiting")
-    publish = request("publish", key(app).put(app.spec["image"]))
-    return desired(deployment=deployment(app)).request(publish).status({"conditions": [available]})
+    available = conditions.for_object(myobject, cluster.input.context.now, "Available", is_available, "Running" if is_available else "Waiting")
+    publish = request("publish", key(myobject).put(myobject.spec["image"]))
+    return desired(deployment=deployment(myobject)).request(publish).status({"conditions": [available]})
 
 
 @reconciler
-def cleanup(app: Object, cluster: Cluster) -> Output:
+def cleanup(myobject: Object, cluster: Cluster) -> Output:
     """Removes what is outside the desired set. The host deletes the Deployment."""
-    return Output(request("unpublish", key(app).delete()))
+    return Output(request("unpublish", key(myobject).delete()))
 
 
-def key(app: Object) -> Basic:
-    return Basic(f"apps.{app.namespace}.{app.name}")
+def key(myobject: Object) -> Basic:
+    return Basic(f"mykinds.{myobject.namespace}.{myobject.name}")
 
 
-def deployment(app: Object) -> dict[str, Any]:
-    labels = {"app": app.name}
+def deployment(myobject: Object) -> dict[str, Any]:
+    labels = {"app": myobject.name}
     return {
         "apiVersion": "apps/v1",
         "kind": "Deployment",
-        "metadata": {"name": app.name},
+        "metadata": {"name": myobject.name},
         "spec": {
-            "replicas": app.spec["replicas"],
+            "replicas": myobject.spec["replicas"],
             "selector": {"matchLabels": labels},
-            "template": {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "app", "image": app.spec["image"]}]}},
+            "template": {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "app", "image": myobject.spec["image"]}]}},
         },
     }

@@ -9,16 +9,16 @@ from configurator_sdk.testing import FakeCluster
 from my_module import cleanup, reconcile
 
 METADATA = {"namespace": "shop", "name": "web", "uid": "1"}
-APP = {"apiVersion": "example.org/v1", "kind": "App", "metadata": METADATA, "spec": {"image": "nginx:1", "replicas": 1}}
+MYOBJECT = {"apiVersion": "example.org/v1", "kind": "MyKind", "metadata": METADATA, "spec": {"image": "nginx:1", "replicas": 1}}
 
 
 class TestHandlers(unittest.TestCase):
-    def test_an_app_is_available_when_its_deployment_is(self):
+    def test_a_myobject_is_available_when_its_deployment_is(self):
         for status in ["True", "False"]:
             cluster = FakeCluster(members={"deployment": {"status": {"conditions": [{"type": "Available", "status": status}]}}})
-            [update] = reconcile(APP, cluster).to_wire().statuses
+            [update] = reconcile(MYOBJECT, cluster).to_wire().statuses
             self.assertEqual(json.loads(update.status)["conditions"][0]["status"], status)
 
     def test_the_cleanup_deletes_the_key(self):
-        expected = Output(request("unpublish", Basic("apps.shop.web").delete()))
-        self.assertEqual(cleanup(APP, FakeCluster()).to_wire(), expected.to_wire())
+        expected = Output(request("unpublish", Basic("mykinds.shop.web").delete()))
+        self.assertEqual(cleanup(MYOBJECT, FakeCluster()).to_wire(), expected.to_wire())

@@ -9,16 +9,16 @@ import { Basic } from 'configurator-sdk/configstore';
 import { cleanup, reconcile } from './index.js';
 
 const metadata = { namespace: 'shop', name: 'web', uid: '1' };
-const app = { apiVersion: 'example.org/v1', kind: 'App', metadata, spec: { image: 'nginx:1', replicas: 1 } };
+const myobject = { apiVersion: 'example.org/v1', kind: 'MyKind', metadata, spec: { image: 'nginx:1', replicas: 1 } };
 
-test('an App is available when its Deployment is', () => {
+test('a MyKind is available when its Deployment is', () => {
   for (const status of ['True', 'False']) {
     const cluster = new FakeCluster({ members: { deployment: { status: { conditions: [{ type: 'Available', status }] } } } });
-    const [update] = reconcile(app, cluster).toWire().statuses;
+    const [update] = reconcile(myobject, cluster).toWire().statuses;
     assert.equal(JSON.parse(update.status).conditions[0].status, status);
   }
 });
 
 test('the cleanup deletes the key', () => {
-  assert.deepEqual(cleanup(app).toWire(), new Output(request('unpublish', new Basic('apps.shop.web').delete())).toWire());
+  assert.deepEqual(cleanup(myobject).toWire(), new Output(request('unpublish', new Basic('mykinds.shop.web').delete())).toWire());
 });

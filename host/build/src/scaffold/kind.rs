@@ -123,7 +123,7 @@ fn is_label(text: &str) -> bool {
 }
 
 /// Returns the English plural of a kind, in lower case.
-pub(super) fn plural_of(kind: &str) -> String {
+fn plural_of(kind: &str) -> String {
     let word = kind.to_lowercase();
     let ends_in = |endings: &[&str]| endings.iter().any(|ending| word.ends_with(ending));
     let irregular = [

@@ -1,14 +1,14 @@
-//! Gives every App a Deployment, and a Service when the Deployment is ready.
+//! Gives every MyKind a Deployment, and a Service when the Deployment is ready.
 
 use configurator_sdk::{DesiredEntry, DesiredSet, Handler, HandlerError, Input, Output};
 use serde_json::{Value, json};
 
 fn root(input: &Input) -> Result<Output, HandlerError> {
-    let app: Value = input.object()?;
-    let name = &app["metadata"]["name"];
-    let metadata = json!({"namespace": app["metadata"]["namespace"], "name": name});
+    let myobject: Value = input.object()?;
+    let name = &myobject["metadata"]["name"];
+    let metadata = json!({"namespace": myobject["metadata"]["namespace"], "name": name});
     let labels = json!({"app": name});
-    let container = json!({"name": "app", "image": app["spec"]["image"]});
+    let container = json!({"name": "app", "image": myobject["spec"]["image"]});
     let deployment = json!({
         "apiVersion": "apps/v1",
         "kind": "Deployment",
@@ -31,5 +31,5 @@ fn root(input: &Input) -> Result<Output, HandlerError> {
 }
 
 configurator_sdk::module! {
-    handlers: [Handler::new("root", root).description("Returns the objects of an App.")],
+    handlers: [Handler::new("root", root).description("Returns the objects of a MyKind.")],
 }

@@ -6,9 +6,9 @@ use serde_json::json;
 
 #[test]
 fn the_service_waits_for_the_deployment() {
-    let app =
+    let myobject =
         json!({"metadata": {"namespace": "shop", "name": "web"}, "spec": {"image": "nginx:1"}});
-    let input = Input::builder().object(app).build();
+    let input = Input::builder().object(myobject).build();
     let set = HANDLERS.call("root", &input).unwrap().desired.unwrap();
     assert_eq!(set.entries[1].depends_on, ["deployment"]);
 }

@@ -1,7 +1,7 @@
 /* The tests call a handler like any function. */
 #include <configurator_test.h>
 
-static void a_release_waits_for_its_approval(void) {
+static void a_myobject_waits_for_its_approval(void) {
     cfgr_input input = cfgr_test_input(cfgr_test_json("{}"));
     cfgr_output output = {0};
     CFGR_EXPECT(cfgr_call("approve", &input, &output) == NULL);
@@ -17,7 +17,7 @@ static void an_approval_completes_the_step(void) {
 }
 
 int main(void) {
-    a_release_waits_for_its_approval();
+    a_myobject_waits_for_its_approval();
     an_approval_completes_the_step();
     return cfgr_test_end();
 }

@@ -1,4 +1,4 @@
-//! Stages a Release, waits for its approval, and publishes it.
+//! Stages a MyKind, waits for its approval, and publishes it.
 
 use configurator_sdk::kubernetes::CONFIG_MAP;
 use configurator_sdk::{Cause, Handler, HandlerError, Input, Output, Request, Wake};
@@ -6,7 +6,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 #[derive(Deserialize)]
-struct Release {
+struct MyType {
     metadata: Metadata,
     spec: Spec,
 }
@@ -40,7 +40,7 @@ fn publish(input: &Input) -> Result<Output, HandlerError> {
 
 /// Writes the version to the ConfigMap of an environment.
 fn deploy(input: &Input, environment: &str) -> Result<Output, HandlerError> {
-    let Release { metadata, spec } = input.object()?;
+    let MyType { metadata, spec } = input.object()?;
     let name = format!("{}-{environment}", metadata.name);
     let body = json!({
         "apiVersion": "v1",

@@ -4,7 +4,7 @@ use configurator_sdk::{Cause, Input, Outcome, Signal};
 use my_module::HANDLERS;
 
 #[test]
-fn a_release_waits_for_its_approval() {
+fn a_myobject_waits_for_its_approval() {
     let output = HANDLERS.call("approve", &Input::builder().build()).unwrap();
     assert!(matches!(output.outcome, Outcome::Wait(_)));
 }

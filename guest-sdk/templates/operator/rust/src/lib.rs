@@ -1,6 +1,6 @@
-//! Gives every App a Deployment, and publishes its image in the config store.
+//! Gives every MyKind a Deployment, and publishes its image in the config store.
 
-pub mod app;
+pub mod myobject;
 
 use configurator_sdk::conditions::{self, Condition};
 use configurator_sdk::configstore::Basic;
@@ -8,42 +8,42 @@ use configurator_sdk::{Cluster, HandlerError, Json, Output, Request, desired, re
 use kube::ResourceExt;
 use serde_json::{Value, json};
 
-use crate::app::{App, AppStatus};
+use crate::myobject::{MyType, MyKindStatus};
 
-/// Returns what should exist for an App, and its status.
-pub fn reconcile(app: App, cluster: &Cluster) -> Result<Output, HandlerError> {
+/// Returns what should exist for a MyKind, and its status.
+pub fn reconcile(myobject: MyType, cluster: &Cluster) -> Result<Output, HandlerError> {
     let is_available = conditions::is_true(&cluster.member::<Value>("deployment")?, "Available");
     let reason = if is_available { "Running" } else { "Waiting" };
     let available = Condition::new("Available", is_available, reason, "");
-    let status = AppStatus {
-        conditions: vec![available.for_object(&app, &cluster.input().context.now)?],
-        ..AppStatus::default()
+    let status = MyKindStatus {
+        conditions: vec![available.for_object(&myobject, &cluster.input().context.now)?],
+        ..MyKindStatus::default()
     };
-    Ok(desired([("deployment", deployment(&app))])
-        .request(Request::new("publish", key(&app).put(&app.spec.image)))
+    Ok(desired([("deployment", deployment(&myobject))])
+        .request(Request::new("publish", key(&myobject).put(&myobject.spec.image)))
         .status(Json::of(&status)?))
 }
 
 /// Removes what is outside the desired set. The host deletes the Deployment.
-pub fn cleanup(app: App, _: &Cluster) -> Result<Output, HandlerError> {
-    Ok(Output::new().request(Request::new("unpublish", key(&app).delete())))
+pub fn cleanup(myobject: MyType, _: &Cluster) -> Result<Output, HandlerError> {
+    Ok(Output::new().request(Request::new("unpublish", key(&myobject).delete())))
 }
 
-fn key(app: &App) -> Basic {
-    let namespace = app.namespace().unwrap_or_default();
-    Basic::new(format!("apps.{namespace}.{}", app.name_any()))
+fn key(myobject: &MyType) -> Basic {
+    let namespace = myobject.namespace().unwrap_or_default();
+    Basic::new(format!("mykinds.{namespace}.{}", myobject.name_any()))
 }
 
-fn deployment(app: &App) -> Value {
-    let labels = json!({"app": app.name_any()});
+fn deployment(myobject: &MyType) -> Value {
+    let labels = json!({"app": myobject.name_any()});
     json!({
         "apiVersion": "apps/v1",
         "kind": "Deployment",
-        "metadata": {"name": app.name_any()},
+        "metadata": {"name": myobject.name_any()},
         "spec": {
-            "replicas": app.spec.replicas,
+            "replicas": myobject.spec.replicas,
             "selector": {"matchLabels": labels},
-            "template": {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "app", "image": app.spec.image}]}},
+            "template": {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "app", "image": myobject.spec.image}]}},
         },
     })
 }

@@ -1,6 +1,6 @@
 effects:
 - after start:
-    Release default/web:
+    MyKind default/web:
     - apply configmaps default/web-staging:
         apiVersion: v1
         data:
@@ -15,7 +15,7 @@ effects:
         signals:
         - approved
 - after apply Command default/approve-web:
-    Release default/web:
+    MyKind default/web:
     - apply configmaps default/web-live:
         apiVersion: v1
         data:
@@ -32,5 +32,5 @@ end:
     ConfigMap:
     - default/web-live
     - default/web-staging
-    Release:
+    MyKind:
     - default/web

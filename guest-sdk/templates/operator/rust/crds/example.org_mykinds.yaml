@@ -1,13 +1,13 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  name: apps.example.org
+  name: mykinds.example.org
 spec:
   group: example.org
   names:
-    kind: App
-    plural: apps
-    singular: app
+    kind: MyKind
+    plural: mykinds
+    singular: mykind
   scope: Namespaced
   versions:
   - name: v1
@@ -16,7 +16,7 @@ spec:
         description: An application that runs one image.
         properties:
           spec:
-            description: The desired state of an App.
+            description: The desired state of a MyKind.
             properties:
               image:
                 description: The container image.
@@ -34,7 +34,7 @@ spec:
           status:
             default:
               observedGeneration: -1
-            description: The observed state of an App.
+            description: The observed state of a MyKind.
             nullable: true
             properties:
               conditions:
@@ -94,7 +94,7 @@ spec:
             type: object
         required:
         - spec
-        title: App
+        title: MyType
         type: object
     served: true
     storage: true

@@ -1,6 +1,6 @@
 effects:
 - after start:
-    App default/web:
+    MyKind default/web:
     - set:
         entries:
           deployment:
@@ -42,4 +42,4 @@ end:
     Service:
     - default/web
   sets:
-  - App default/web is Ready
+  - MyKind default/web is Ready

@@ -1,7 +1,7 @@
-description: An App gets its Service when its Deployment is ready
+description: A MyKind gets its Service when its Deployment is ready
 manifests: [../crd.yaml]
 objects:
-  - {apiVersion: example.org/v1, kind: App, metadata: {namespace: default, name: web}, spec: {image: "nginx:1"}}
+  - {apiVersion: example.org/v1, kind: MyKind, metadata: {namespace: default, name: web}, spec: {image: "nginx:1"}}
 steps:
   # In a cluster, the Deployment controller writes this status.
   - status:

@@ -1,4 +1,4 @@
-"""The kind App. Docstrings and descriptions appear in the CRD."""
+"""The kind MyKind. Docstrings and descriptions appear in the CRD."""
 
 from dataclasses import dataclass, field
 from typing import Annotated, Literal
@@ -8,8 +8,8 @@ from mashumaro.jsonschema.annotations import Maximum, Minimum, MinLength
 
 
 @dataclass
-class AppSpec(DataClassDictMixin):
-    """The desired state of an App."""
+class MyKindSpec(DataClassDictMixin):
+    """The desired state of a MyKind."""
 
     image: Annotated[str, MinLength(1)] = field(metadata={"description": "The container image."})
     replicas: Annotated[int, Minimum(0), Maximum(2**31 - 1)] = field(default=1, metadata={"description": "The number of Pods."})
@@ -17,7 +17,7 @@ class AppSpec(DataClassDictMixin):
 
 @dataclass
 class Condition:
-    """One aspect of the state of an App."""
+    """One aspect of the state of a MyKind."""
 
     type: str
     status: Literal["True", "False", "Unknown"]
@@ -28,16 +28,16 @@ class Condition:
 
 
 @dataclass
-class AppStatus:
-    """The observed state of an App."""
+class MyKindStatus:
+    """The observed state of a MyKind."""
 
     observedGeneration: int | None = None
     conditions: list[Condition] | None = None
 
 
 @dataclass
-class App:
+class MyType:
     """An application that runs one image."""
 
-    spec: AppSpec
-    status: AppStatus | None = None
+    spec: MyKindSpec
+    status: MyKindStatus | None = None

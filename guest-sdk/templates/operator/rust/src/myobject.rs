@@ -1,4 +1,4 @@
-//! The kind App. Doc comments become descriptions in the CRD.
+//! The kind MyKind. Doc comments become descriptions in the CRD.
 
 use configurator_sdk::conditions::Condition;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1 as meta;
@@ -6,13 +6,13 @@ use kube::CustomResource;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The desired state of an App.
+/// The desired state of a MyKind.
 #[derive(CustomResource, Clone, Debug, Deserialize, Serialize, JsonSchema)]
 #[kube(group = "example.org", version = "v1", namespaced)]
-#[kube(kind = "App", root = "App", plural = "apps")]
-#[kube(status = "AppStatus", doc = "An application that runs one image.")]
+#[kube(kind = "MyKind", root = "MyType", plural = "mykinds")]
+#[kube(status = "MyKindStatus", doc = "An application that runs one image.")]
 #[serde(rename_all = "camelCase")]
-pub struct AppSpec {
+pub struct MyKindSpec {
     /// The container image.
     #[schemars(length(min = 1))]
     pub image: String,
@@ -26,10 +26,10 @@ fn default_replicas() -> i32 {
     1
 }
 
-/// The observed state of an App.
+/// The observed state of a MyKind.
 #[derive(Clone, Debug, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-pub struct AppStatus {
+pub struct MyKindStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub observed_generation: Option<i64>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -1,6 +1,6 @@
 effects:
 - after start:
-    App default/old:
+    MyKind default/old:
     - set:
         entries:
           deployment:
@@ -13,6 +13,7 @@ effects:
               selector:
                 matchLabels:
                   app: old
+              strategy: {}
               template:
                 metadata:
                   labels:
@@ -21,6 +22,8 @@ effects:
                   containers:
                   - image: nginx:1
                     name: app
+                    resources: {}
+            status: {}
     - status:
         conditions:
         - lastTransitionTime: "2026-01-31T08:00:00Z"
@@ -29,8 +32,8 @@ effects:
           reason: Waiting
           status: "False"
           type: Available
-    - put basic apps.default.old: nginx:1
-    App default/web:
+    - put basic mykinds.default.old: nginx:1
+    MyKind default/web:
     - set:
         entries:
           deployment:
@@ -43,6 +46,7 @@ effects:
               selector:
                 matchLabels:
                   app: web
+              strategy: {}
               template:
                 metadata:
                   labels:
@@ -51,6 +55,8 @@ effects:
                   containers:
                   - image: nginx:1
                     name: app
+                    resources: {}
+            status: {}
     - status:
         conditions:
         - lastTransitionTime: "2026-01-31T08:00:00Z"
@@ -59,24 +65,24 @@ effects:
           reason: Waiting
           status: "False"
           type: Available
-    - put basic apps.default.web: nginx:1
+    - put basic mykinds.default.web: nginx:1
 - after status Deployment default/web:
-    App default/web:
+    MyKind default/web:
     - "status, changed":
         ".conditions[0].lastTransitionTime": "2026-01-31T08:00:08Z"
         ".conditions[0].reason": Running
         ".conditions[0].status": "True"
-    - put basic apps.default.web: nginx:1
+    - put basic mykinds.default.web: nginx:1
 - after restart:
-    App default/old:
-    - delete basic apps.default.old
-    App default/web:
-    - put basic apps.default.web: nginx:1
+    MyKind default/old:
+    - delete basic mykinds.default.old
+    MyKind default/web:
+    - put basic mykinds.default.web: nginx:1
 end:
   config:
-    basic/apps.default.web: nginx:1
+    basic/mykinds.default.web: nginx:1
   objects:
     Deployment:
     - default/web
   sets:
-  - App default/web is Ready
+  - MyKind default/web is Ready

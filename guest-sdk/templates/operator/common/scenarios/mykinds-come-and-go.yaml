@@ -1,12 +1,12 @@
-description: One App becomes available, and another is cleaned up although it was deleted while no host ran
+description: One MyKind becomes available, and another is cleaned up although it was deleted while no host ran
 manifests: [../crds]
 objects:
-  - {apiVersion: example.org/v1, kind: App, metadata: {namespace: default, name: web}, spec: {image: "nginx:1"}}
-  - {apiVersion: example.org/v1, kind: App, metadata: {namespace: default, name: old}, spec: {image: "nginx:1", replicas: 2}}
+  - {apiVersion: example.org/v1, kind: MyKind, metadata: {namespace: default, name: web}, spec: {image: "nginx:1"}}
+  - {apiVersion: example.org/v1, kind: MyKind, metadata: {namespace: default, name: old}, spec: {image: "nginx:1", replicas: 2}}
 steps:
   - denied:
       message: spec.replicas
-      apply: {apiVersion: example.org/v1, kind: App, metadata: {namespace: default, name: bad}, spec: {image: "nginx:1", replicas: -1}}
+      apply: {apiVersion: example.org/v1, kind: MyKind, metadata: {namespace: default, name: bad}, spec: {image: "nginx:1", replicas: -1}}
   # In a cluster, the Deployment controller writes this status.
   - status:
       apiVersion: apps/v1
@@ -21,11 +21,11 @@ steps:
         conditions: [{type: Available, status: "True"}]
   - restart:
       whileStopped:
-        - delete: {apiVersion: example.org/v1, kind: App, namespace: default, name: old}
+        - delete: {apiVersion: example.org/v1, kind: MyKind, namespace: default, name: old}
 expect:
   objects:
     - apiVersion: example.org/v1
-      kind: App
+      kind: MyKind
       metadata: {namespace: default, name: web}
       status:
         conditions:
@@ -38,6 +38,6 @@ expect:
       metadata: {namespace: default, name: web}
       spec: {replicas: 1}
   absent:
-    - {apiVersion: example.org/v1, kind: App, namespace: default, name: old}
+    - {apiVersion: example.org/v1, kind: MyKind, namespace: default, name: old}
     - {apiVersion: apps/v1, kind: Deployment, namespace: default, name: old}
-  config: {basic/apps.default.web: "nginx:1", basic/apps.default.old: null}
+  config: {basic/mykinds.default.web: "nginx:1", basic/mykinds.default.old: null}

@@ -1,13 +1,13 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  name: apps.example.org
+  name: mykinds.example.org
 spec:
   group: example.org
   scope: Namespaced
   names:
-    kind: App
-    plural: apps
+    kind: MyKind
+    plural: mykinds
   versions:
     - name: v1
       served: true

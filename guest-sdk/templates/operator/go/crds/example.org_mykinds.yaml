@@ -4,20 +4,20 @@ kind: CustomResourceDefinition
 metadata:
   annotations:
     controller-gen.kubebuilder.io/version: v0.21.0
-  name: apps.example.org
+  name: mykinds.example.org
 spec:
   group: example.org
   names:
-    kind: App
-    listKind: AppList
-    plural: apps
-    singular: app
+    kind: MyKind
+    listKind: MyKindList
+    plural: mykinds
+    singular: mykind
   scope: Namespaced
   versions:
   - name: v1
     schema:
       openAPIV3Schema:
-        description: App is an application that runs one image.
+        description: MyKind is an application that runs one image.
         properties:
           apiVersion:
             description: |-
@@ -37,7 +37,7 @@ spec:
           metadata:
             type: object
           spec:
-            description: AppSpec is the desired state of an App.
+            description: MyKindSpec is the desired state of a MyKind.
             properties:
               image:
                 description: Image is the container image.
@@ -55,7 +55,7 @@ spec:
           status:
             default:
               observedGeneration: -1
-            description: AppStatus is the observed state of an App.
+            description: MyKindStatus is the observed state of a MyKind.
             properties:
               conditions:
                 items:

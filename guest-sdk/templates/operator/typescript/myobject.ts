@@ -1,4 +1,4 @@
-// The kind App. The handlers import only its type, so the module does not contain Zod.
+// The kind MyKind. The handlers import only its type, so the module does not contain Zod.
 
 import { z } from 'zod';
 
@@ -11,20 +11,20 @@ const Condition = z.object({
   observedGeneration: z.int().optional(),
 });
 
-const AppSpec = z.object({
+const MyKindSpec = z.object({
   image: z.string().min(1).describe('The container image.'),
   replicas: z.int32().min(0).default(1).describe('The number of Pods.'),
 });
 
-const AppStatus = z.object({
+const MyKindStatus = z.object({
   observedGeneration: z.int().optional(),
   conditions: z.array(Condition).meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['type'] }).optional(),
 });
 
-export const AppSchema = z.object({ spec: AppSpec, status: AppStatus.optional() }).describe('An application that runs one image.');
+export const MyKindSchema = z.object({ spec: MyKindSpec, status: MyKindStatus.optional() }).describe('An application that runs one image.');
 
-/** An App as the API server returns it: valid, and with its defaults. */
-export interface App extends z.output<typeof AppSchema> {
+/** A MyKind as the API server returns it: valid, and with its defaults. */
+export interface MyType extends z.output<typeof MyKindSchema> {
   apiVersion: string;
   kind: string;
   metadata: { namespace: string; name: string; uid: string; generation?: number };

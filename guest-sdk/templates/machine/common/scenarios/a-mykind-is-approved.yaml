@@ -1,8 +1,8 @@
-description: A Release goes live after its approval
+description: A MyKind goes live after its approval
 recovery: true
 manifests: [../crd.yaml]
 objects:
-  - {apiVersion: example.org/v1, kind: Release, metadata: {namespace: default, name: web}, spec: {version: 1.4.0}}
+  - {apiVersion: example.org/v1, kind: MyKind, metadata: {namespace: default, name: web}, spec: {version: 1.4.0}}
 steps:
   - wait: 1h
   - apply:
@@ -11,10 +11,10 @@ steps:
       metadata: {namespace: default, name: approve-web}
       spec:
         configurator: {kind: ClusterConfigurator, name: my-module}
-        target: {kind: Release, name: web, uid: uid-of(Release default/web)}
+        target: {kind: MyKind, name: web, uid: uid-of(MyKind default/web)}
         verb: Approve
         requestedBy: ann@example.org
 expect:
   objects:
-    - {apiVersion: example.org/v1, kind: Release, metadata: {namespace: default, name: web}, status: {phase: Released}}
+    - {apiVersion: example.org/v1, kind: MyKind, metadata: {namespace: default, name: web}, status: {phase: Released}}
     - {apiVersion: v1, kind: ConfigMap, metadata: {namespace: default, name: web-live}, data: {version: 1.4.0}}

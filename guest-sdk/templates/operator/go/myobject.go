@@ -9,22 +9,22 @@ import (
 )
 
 //go:generate go tool controller-gen crd paths=. output:crd:dir=crds
-//go:generate sh -c "cat conversion.txt >>crds/example.org_apps.yaml"
+//go:generate sh -c "cat conversion.txt >>crds/example.org_mykinds.yaml"
 
-// App is an application that runs one image.
-// +kubebuilder:resource:path=apps
+// MyKind is an application that runs one image.
+// +kubebuilder:resource:path=mykinds
 // +kubebuilder:subresource:status
-type App struct {
+type MyKind struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	Spec AppSpec `json:"spec"`
+	Spec MyKindSpec `json:"spec"`
 	// +kubebuilder:default={"observedGeneration":-1}
-	Status AppStatus `json:"status,omitempty"`
+	Status MyKindStatus `json:"status,omitempty"`
 }
 
-// AppSpec is the desired state of an App.
-type AppSpec struct {
+// MyKindSpec is the desired state of a MyKind.
+type MyKindSpec struct {
 	// Image is the container image.
 	// +kubebuilder:validation:MinLength=1
 	Image string `json:"image"`
@@ -34,8 +34,8 @@ type AppSpec struct {
 	Replicas *int32 `json:"replicas,omitempty"`
 }
 
-// AppStatus is the observed state of an App.
-type AppStatus struct {
+// MyKindStatus is the observed state of a MyKind.
+type MyKindStatus struct {
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 	// +listType=map
 	// +listMapKey=type

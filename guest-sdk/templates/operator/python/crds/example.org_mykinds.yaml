@@ -1,13 +1,13 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  name: apps.example.org
+  name: mykinds.example.org
 spec:
   group: example.org
   scope: Namespaced
   names:
-    kind: App
-    plural: apps
+    kind: MyKind
+    plural: mykinds
   versions:
   - name: v1
     served: true
@@ -21,7 +21,7 @@ spec:
         properties:
           spec:
             type: object
-            description: The desired state of an App.
+            description: The desired state of a MyKind.
             properties:
               image:
                 type: string
@@ -37,7 +37,7 @@ spec:
             - image
           status:
             type: object
-            description: The observed state of an App.
+            description: The observed state of a MyKind.
             properties:
               observedGeneration:
                 type: integer
@@ -45,7 +45,7 @@ spec:
                 type: array
                 items:
                   type: object
-                  description: One aspect of the state of an App.
+                  description: One aspect of the state of a MyKind.
                   properties:
                     type:
                       type: string
