@@ -10,6 +10,7 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context as _, Result};
+use xshell::Shell;
 
 pub use self::api::check_api;
 use crate::conda::Package;
@@ -34,6 +35,7 @@ const RELEASES: [Release; 3] = [
             "apiserver",
             "background",
             "build",
+            "--release",
             "cli",
             "cluster",
             "core",
@@ -67,6 +69,9 @@ const RELEASES: [Release; 3] = [
     },
 ];
 
+/// The folder of the cache in which the releases build.
+const BUILDS: &str = "released-builds";
+
 const PROTOC: Package = Package {
     name: "libprotobuf",
     version: "7.35.1",
@@ -91,7 +96,7 @@ pub fn released_programs() -> Result<()> {
                         "--package=configurator-cli",
                     ]))?;
                     fs::copy(
-                        target.join("debug/configurator"),
+                        target.join("release/configurator"),
                         folder.join("configurator"),
                     )?;
                     Ok(())
@@ -99,17 +104,17 @@ pub fn released_programs() -> Result<()> {
             },
         )?;
     }
-    Ok(())
+    remove_builds()
 }
 
-/// Calls `build` with a cargo command in the sources of the release, and with its target folder. Removes both folders after a success,
-/// because they take gigabytes.
+/// Calls `build` with a cargo command in the sources of the release, and with its target folder. With `--release`, the
+/// releases have one unoptimized profile, and so share the builds of their dependencies.
 fn with_release(release: &Release, build: impl FnOnce(Command, &Path) -> Result<()>) -> Result<()> {
     let commit = release.commit;
     prerequisites::require(&[prerequisites::GIT])?;
-    let name = format!("released-{commit}-build");
-    let _lock = cache::lock(&name)?;
-    let folder = cache::dir()?.join(name);
+    let _lock = cache::lock(BUILDS)?;
+    let folder = cache::dir()?.join(BUILDS).join("sources");
+    Shell::new()?.remove_path(&folder)?;
     fs::create_dir_all(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
     let mut archive = Command::new("git");
     archive
@@ -119,23 +124,30 @@ fn with_release(release: &Release, build: impl FnOnce(Command, &Path) -> Result<
     languages::run(&mut archive).with_context(|| {
         format!("cannot read commit {commit}; fetch it with `git fetch --unshallow`")
     })?;
+    // With the times of the commit, cargo would take the crates of another release for up to date.
     languages::run(
         Command::new("tar")
-            .args(["-xf", "sources.tar"])
+            .args(["-xmf", "sources.tar"])
             .current_dir(&folder),
     )?;
-    // In a shared target folder, cargo would confuse the crates of the release with today's.
-    let target = folder.join("target");
+    let target = folder.with_file_name("target");
     let mut cargo = cargo::command();
     cargo
         .current_dir(&folder)
         .env("CARGO_TARGET_DIR", &target)
-        .env("CARGO_INCREMENTAL", "0")
-        .env("CARGO_PROFILE_DEV_DEBUG", "false")
-        .env("CARGO_PROFILE_DEV_OPT_LEVEL", "0");
+        .env("CARGO_PROFILE_RELEASE_CODEGEN_UNITS", "16")
+        .env("CARGO_PROFILE_RELEASE_DEBUG", "false")
+        .env("CARGO_PROFILE_RELEASE_LTO", "off")
+        .env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0")
+        .env("CARGO_PROFILE_RELEASE_STRIP", "true");
     if release.needs_protoc {
         cargo.env("PROTOC", PROTOC.download()?);
     }
-    build(cargo, &target)?;
-    fs::remove_dir_all(&folder).with_context(|| format!("cannot remove {}", folder.display()))
+    build(cargo, &target)
+}
+
+/// Removes the sources and the target folder of the releases, because they take gigabytes.
+fn remove_builds() -> Result<()> {
+    let _lock = cache::lock(BUILDS)?;
+    Ok(Shell::new()?.remove_path(cache::dir()?.join(BUILDS))?)
 }

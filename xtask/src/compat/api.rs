@@ -7,7 +7,7 @@ use std::process::Command;
 use anyhow::{Context as _, Result, ensure};
 
 use super::rustdoc::{self, document, json_file, read};
-use super::{RELEASES, Release, signatures, with_release};
+use super::{RELEASES, Release, remove_builds, signatures, with_release};
 use crate::{cache, cargo, languages};
 
 const CHECKER: &str = "cargo-semver-checks";
@@ -46,6 +46,7 @@ pub fn check_api() -> Result<()> {
             );
         }
     }
+    remove_builds()?;
     ensure!(
         problems.is_empty(),
         "{}\nthese changes break programs written for a release; keep the released items, and add new ones beside them",
@@ -68,7 +69,7 @@ fn baseline(release: &Release, crates: &[&str]) -> Result<PathBuf> {
                 languages::run(
                     document(cargo)?
                         .args(packages)
-                        .arg("--features=configurator-store/testing"),
+                        .args(["--release", "--features=configurator-store/testing"]),
                 )?;
                 for name in crates {
                     fs::copy(
