@@ -274,6 +274,22 @@ pub struct MemberStatus {
     pub reason: String,
 }
 
+impl MemberStatus {
+    /// Returns the name of the member and the reason for its state. Some reasons already start with the name.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn summary(&self) -> String {
+        let Self { object, reason, .. } = self;
+        if reason.is_empty() {
+            object.clone()
+        } else if reason.starts_with(&format!("{object} ")) {
+            reason.clone()
+        } else {
+            format!("{object}: {reason}")
+        }
+    }
+}
+
 /// The cause for which a member is not ready.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
 pub struct MemberCause {

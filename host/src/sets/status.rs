@@ -120,6 +120,11 @@ pub(super) fn mark_suspended(status: &mut ObjectSetStatus) {
         true => String::new(),
         false => format!("the owner has the annotation {}: \"true\"", marks::SUSPEND),
     };
+    for member in &mut status.members {
+        if member.state == MemberState::Writing.name() {
+            "the host writes it when the suspension ends".clone_into(&mut member.reason);
+        }
+    }
 }
 
 /// Returns the message that explains why the host does not execute the change with this name.
@@ -186,17 +191,6 @@ fn of_removals<'a>(
     })
 }
 
-/// Returns the name of a member and the reason for its state. Some reasons already start with the name.
-fn describe_member(MemberStatus { object, reason, .. }: &MemberStatus) -> String {
-    if reason.is_empty() {
-        object.clone()
-    } else if reason.starts_with(&format!("{object} ")) {
-        reason.clone()
-    } else {
-        format!("{object}: {reason}")
-    }
-}
-
 pub(super) fn status(
     state: State,
     ready: usize,
@@ -206,7 +200,7 @@ pub(super) fn status(
 ) -> ObjectSetStatus {
     listed.sort_by_key(|member| MemberState::parse(&member.state).map(MemberState::rank));
     let waiting_for = reason
-        .or_else(|| listed.first().map(describe_member))
+        .or_else(|| listed.first().map(MemberStatus::summary))
         .unwrap_or_default();
     listed.truncate(MAX_LISTED_MEMBERS);
     ObjectSetStatus {
@@ -426,7 +420,7 @@ impl super::live::LiveSet {
             .iter()
             .find(|listed| listed.object == failed.object);
         Some((
-            describe_member(failed),
+            failed.summary(),
             listed.map_or(Cause::Member, |listed| listed.cause.clone()),
         ))
     }

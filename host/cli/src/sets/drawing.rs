@@ -43,8 +43,7 @@ pub(super) fn blockers(set: &ObjectSet, entry: Option<&str>) -> anyhow::Result<S
     }
     // Without a reason of its own, a set repeats the reason of its first member.
     let first = status.members.first();
-    let is_about_member =
-        first.is_some_and(|member| status.waiting_for.starts_with(&member.object));
+    let is_about_member = first.is_some_and(|member| status.waiting_for == member.summary());
     if !is_about_member && !status.waiting_for.is_empty() {
         let _ = writeln!(text, "{}", Escaped(&status.waiting_for));
     }
@@ -228,7 +227,7 @@ mod tests {
             },
             "status": {
                 "state": "Failed", "owner": "Shop shop/books", "objects": 4, "ready": 1,
-                "waitingFor": "ConfigMap shop/cache: no such image",
+                "waitingFor": "ConfigMap shop/cache: no such image\u{1b}[2J",
                 "members": [
                     unready("cache", "Failed", "", "no such image\u{1b}[2J"),
                     unready("queue", "Waiting", "", ".status.ready is false"),
