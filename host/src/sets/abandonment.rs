@@ -4,13 +4,14 @@
 //! *inventory* is the stored list of a set's members. *Marks* are the labels and annotations that tie an object to its set.
 
 use configurator_core::desired::marks;
-use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::fault::Fault;
 use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::run::{Run, RunMember};
 use serde_json::Value;
 
 use super::context::SetContext;
 use super::events::SetEvents;
+use super::inventory::LoadError;
 use super::owner::inventory_owner;
 use super::planning::Goal;
 use super::registry::{Sets, TakenSet};
@@ -61,7 +62,7 @@ impl<'a> Abandonment<'a> {
         let TakenSet { live, inbox, .. } = self.sets.take(&member.key, &member.uid);
         let loaded = match live {
             Some(cached) => Ok(cached),
-            None => self.storage.load(&owner).await,
+            None => self.storage.try_load(&owner).await,
         };
         let has_history = loaded
             .as_ref()
@@ -87,10 +88,10 @@ impl<'a> Abandonment<'a> {
                     number => format!("{number} of its members still have its marks"),
                 }
             }
-            Err(fault) if fault.kind == FaultKind::ResourceGeneric => {
+            Err(LoadError::Damaged(_)) => {
                 "its members still have its marks, because its inventory was damaged".to_owned()
             }
-            Err(fault) => return Err(fault),
+            Err(LoadError::Request(fault)) => return Err(fault),
         };
         if has_history {
             self.histories.delete(&member.uid).await?;

@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use configurator_core::desired::marks::SetId;
 use configurator_core::document::Document;
-use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::fault::Fault;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::MemberOwner;
 use configurator_core::machine::action::Role;
@@ -19,6 +19,7 @@ use super::abandonment::reason_of;
 use super::actions::{MemberActions, object_in};
 use super::context::SetContext;
 use super::faults::invalid;
+use super::inventory::LoadError;
 use super::inventory::kept::is_unmarked;
 use super::live::LiveSet;
 use super::member_cache::CachedMembers;
@@ -84,13 +85,10 @@ impl<'a> MemberReader<'a> {
             Some(members) => members,
             None => match Box::pin(self.find_stored(owner, &entries)).await {
                 // The host abandons a set only after the handler has returned, so a damaged inventory must not stop the handler.
-                Err(fault)
-                    if fault.kind == FaultKind::ResourceGeneric
-                        && reason_of(&owner.object.to_value()).is_some() =>
-                {
+                Err(LoadError::Damaged(_)) if reason_of(&owner.object.to_value()).is_some() => {
                     HashMap::new()
                 }
-                found => found?,
+                found => found.map_err(LoadError::into_fault)?,
             },
         };
         let mut plan = plan.clone();
@@ -115,7 +113,7 @@ impl<'a> MemberReader<'a> {
         &self,
         owner: &RunMember,
         entries: &HashSet<&str>,
-    ) -> Result<HashMap<String, ListedMember>, Fault> {
+    ) -> Result<HashMap<String, ListedMember>, LoadError> {
         if let Some(inventory) = self.sets.idle_inventory(&owner.uid) {
             return Ok(find(&self.storage.reopen(inventory), entries));
         }
@@ -127,7 +125,7 @@ impl<'a> MemberReader<'a> {
                 return Ok(found);
             }
         }
-        Ok(find(&*self.storage.load(&owner).await?, entries))
+        Ok(find(&*self.storage.try_load(&owner).await?, entries))
     }
 
     /// Returns `None` if the member is absent, or if a foreign object has its name.

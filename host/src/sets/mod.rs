@@ -32,6 +32,7 @@ mod jobs;
 mod kinds;
 mod live;
 mod member_cache;
+mod member_index;
 mod member_reads;
 mod namespaces;
 mod outcome;

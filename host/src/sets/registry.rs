@@ -25,6 +25,7 @@ use super::inventory::{InventoryStore, LoadedInventory};
 use super::kinds::ServedKinds;
 use super::live::LiveSet;
 use super::member_cache::MemberCache;
+use super::member_index::MemberIndex;
 use super::owner::inventory_owner;
 use super::snapshot::ReadSource;
 use super::states::State;
@@ -65,6 +66,7 @@ struct RegistryState {
     sets: HashMap<String, Slot>,
     /// The owner's uid, by the id of the set.
     owners: BTreeMap<String, String>,
+    members: MemberIndex,
     watched: WatchedKinds,
 }
 
@@ -126,6 +128,7 @@ pub(super) struct PolledMember {
 }
 
 /// The last event of a member.
+#[derive(Clone)]
 pub(crate) enum MemberObservation {
     /// The object as a poll read it.
     Object(Box<Value>),
@@ -449,14 +452,17 @@ impl Sets {
         }
     }
 
-    /// Subscribes a set to the events of its members. Call this before you read or write the first member. Another set may have started the
-    /// watch of their kind, and a watch delivers each event only once.
+    /// Subscribes a set to the events of its members. Call this before you read or write a member that is new to it. Another set may have
+    /// started the watch of their kind, and a watch delivers each event only once.
     pub(super) fn subscribe(&self, set: &LiveSet) {
         let mut state = self.state();
         let uid = &set.stored.owner.uid;
         if let Some(slot) = state.sets.get_mut(uid) {
             slot.id = Some(set.id.to_string());
             state.owners.insert(set.id.to_string(), uid.clone());
+            state
+                .members
+                .replace(uid, set.members.inventory().map(|(key, _)| key));
         }
     }
 
@@ -551,6 +557,7 @@ impl Sets {
             return;
         };
         self.metrics.count(slot.counts.as_ref(), None);
+        state.members.remove(uid);
         if let Some(id) = &slot.id {
             state.owners.remove(id);
         }
@@ -593,17 +600,32 @@ impl Sets {
         members_to_poll
     }
 
-    /// Applies a watch event for a member of the set with this id. Returns the owner if it needs a run.
-    pub(crate) fn observe(
+    /// Applies an event to the sets that list its object, and to the set with this id, which may be about to list it. Returns the owners
+    /// that need a run.
+    pub(super) fn observe(
         &self,
-        id: &str,
+        id: Option<&str>,
+        key: MemberKey,
+        observation: MemberObservation,
+        now: Timestamp,
+    ) -> Vec<ObjectRef> {
+        let state = &mut *self.state();
+        let named = id.and_then(|id| state.owners.get(id)).map(String::as_str);
+        let uids = BTreeSet::from_iter(state.members.owners_of(&key).chain(named));
+        let events = std::iter::repeat_n((key, observation), uids.len());
+        let owners = events.zip(uids).filter_map(|((key, observation), uid)| {
+            self.observe_in(state.sets.get_mut(uid)?, key, observation, now)
+        });
+        owners.collect()
+    }
+
+    fn observe_in(
+        &self,
+        slot: &mut Slot,
         key: MemberKey,
         observation: MemberObservation,
         now: Timestamp,
     ) -> Option<ObjectRef> {
-        let mut state = self.state();
-        let uid = state.owners.get(id)?.clone();
-        let slot = state.sets.get_mut(&uid)?;
         let is_reported =
             self.reports_every_change() && matches!(key, MemberKey::Kubernetes { .. });
         let has_changed = match &mut slot.set {

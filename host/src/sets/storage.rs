@@ -3,12 +3,12 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::fault::Fault;
 use configurator_core::graph::member::Inventory;
 use configurator_core::graph::members::Members;
 
 use super::context::SetContext;
-use super::inventory::LoadedInventory;
+use super::inventory::{LoadError, LoadedInventory};
 use super::live::LiveSet;
 use super::registry::Sets;
 use super::status;
@@ -39,6 +39,11 @@ impl<'a> SetStorage<'a> {
     }
 
     pub(super) async fn load(&self, owner: &SetOwner) -> Result<Box<LiveSet>, Fault> {
+        self.try_load(owner).await.map_err(LoadError::into_fault)
+    }
+
+    /// Works like [`load`](Self::load), but tells a damaged inventory from a failed request.
+    pub(super) async fn try_load(&self, owner: &SetOwner) -> Result<Box<LiveSet>, LoadError> {
         let fences = Permit::fences_of(self.permit);
         let loaded = self.sets.inventories.load(owner, fences).await;
         self.open(owner, loaded).await
@@ -49,22 +54,22 @@ impl<'a> SetStorage<'a> {
     pub(super) async fn load_listed(&self, owner: &SetOwner) -> Result<Box<LiveSet>, Fault> {
         let fences = Permit::fences_of(self.permit);
         let loaded = self.sets.inventories.load_listed(owner, fences).await;
-        self.open(owner, loaded).await
+        self.open(owner, loaded)
+            .await
+            .map_err(LoadError::into_fault)
     }
 
     async fn open(
         &self,
         owner: &SetOwner,
-        loaded: Result<LoadedInventory, Fault>,
-    ) -> Result<Box<LiveSet>, Fault> {
-        let fault = match loaded {
-            Ok(loaded) => return Ok(self.reopen(loaded)),
-            Err(fault) => fault,
-        };
-        if fault.kind == FaultKind::ResourceGeneric && !self.is_preview {
-            Box::pin(self.report_refusal(owner, &fault)).await?;
+        loaded: Result<LoadedInventory, LoadError>,
+    ) -> Result<Box<LiveSet>, LoadError> {
+        if let Err(LoadError::Damaged(fault)) = &loaded
+            && !self.is_preview
+        {
+            Box::pin(self.report_refusal(owner, fault)).await?;
         }
-        Err(fault)
+        Ok(self.reopen(loaded?))
     }
 
     /// Replaces the status of an inventory that the host cannot open, which would otherwise stay `Ready`.
@@ -124,6 +129,7 @@ impl<'a> SetStorage<'a> {
         if self.is_preview {
             return Ok(());
         }
+        self.sets.subscribe(set);
         self.stamp(set).await?;
         self.wait_for_permit().await;
         let fences = Permit::fences_of(self.permit);

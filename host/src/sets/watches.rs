@@ -11,7 +11,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use configurator_core::backoff::doubled;
-use configurator_core::desired::marks::{self, CONFIGURATOR, SetId};
+use configurator_core::desired::marks::{self, CONFIGURATOR};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::MemberKey;
 use configurator_core::request::{ObjectRef, api_version};
@@ -410,8 +410,7 @@ fn listings(watch: Watch<LazyObject>, options: &WatchOptions, rounds: u32) -> Ev
     listings.flatten().boxed()
 }
 
-/// Passes an event to the sets that the marks of its object name, and returns the owners that need a run. The annotation names the set too,
-/// so that it notices when someone removes or changes the label.
+/// Passes an event to the sets of its object, and returns the owners that need a run.
 fn deliver(
     watched: &WatchedKind,
     object: LazyObject,
@@ -419,20 +418,8 @@ fn deliver(
     sets: &Sets,
     now: Timestamp,
 ) -> Vec<ObjectRef> {
-    let labeled = object.label(marks::PART_OF);
-    let annotated = object.annotation(marks::OBJECT_SET).split_once('/');
-    let annotated = annotated.map(|(namespace, name)| {
-        let (namespace, name) = (namespace.to_owned(), name.to_owned());
-        SetId::of(&ObjectRef { namespace, name })
-    });
-    let other = annotated.filter(|id| Some(id.as_str()) != labeled.as_deref());
-    let observe = |id: &str, object: LazyObject| {
-        let key = key_of(watched, &object);
-        sets.observe(id, key, observation(Box::new(object)), now)
-    };
-    let mut owners = Vec::from_iter(other.and_then(|id| observe(id.as_str(), object.clone())));
-    owners.extend(labeled.and_then(|id| observe(&id, object)));
-    owners
+    let (id, key) = (object.label(marks::PART_OF), key_of(watched, &object));
+    sets.observe(id.as_deref(), key, observation(Box::new(object)), now)
 }
 
 fn key_of(watched: &WatchedKind, object: &LazyObject) -> MemberKey {

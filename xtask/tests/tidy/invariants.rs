@@ -327,15 +327,12 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/src/reseal.rs
             host/src/restore/unclaimed.rs
             host/src/run/object_status.rs
-            host/src/sets/abandonment.rs
             host/src/sets/actions.rs
             host/src/sets/inspection.rs
-            host/src/sets/member_reads.rs
             host/src/sets/permissions.rs
             host/src/sets/pre_terminate.rs
             host/src/sets/recorder.rs
             host/src/sets/set_run/reconcile.rs
-            host/src/sets/storage.rs
             host/src/sets/stores/actions.rs
             host/src/sets/stores/mod.rs
             host/src/sets/stores/poll.rs

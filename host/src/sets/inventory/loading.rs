@@ -16,6 +16,29 @@ use crate::sinks::configstore::Fence;
 /// An inventory and its members.
 pub(crate) type LoadedInventory = (StoredInventory, Inventory);
 
+/// The reason why the host cannot open an inventory.
+pub(crate) enum LoadError {
+    /// Something other than a host has changed or deleted it.
+    Damaged(Fault),
+    /// A request has failed, which says nothing about the inventory.
+    Request(Fault),
+}
+
+impl LoadError {
+    /// Returns the fault. A `From` for `Fault` would break the inference of error types in embedders' code.
+    pub(crate) fn into_fault(self) -> Fault {
+        match self {
+            Self::Damaged(fault) | Self::Request(fault) => fault,
+        }
+    }
+}
+
+impl From<Fault> for LoadError {
+    fn from(fault: Fault) -> Self {
+        Self::Request(fault)
+    }
+}
+
 /// Sequence numbers, by their keys in the config store.
 pub(super) type Numbers = HashMap<String, u64>;
 
@@ -29,7 +52,7 @@ impl InventoryStore {
         &self,
         owner: &SetOwner,
         fences: &[Fence],
-    ) -> Result<LoadedInventory, Fault> {
+    ) -> Result<LoadedInventory, LoadError> {
         let listed = self.prefetched(owner).await;
         self.load_current(owner, listed, fences).await
     }
@@ -40,7 +63,7 @@ impl InventoryStore {
         &self,
         owner: &SetOwner,
         fences: &[Fence],
-    ) -> Result<LoadedInventory, Fault> {
+    ) -> Result<LoadedInventory, LoadError> {
         let mut listed = self.prefetched(owner).await;
         if let Some(whole) = listed.take_if(|listed| listed.is_whole())
             && let Some((mut stored, inventory)) = self.open_whole(owner, whole.page).await
@@ -97,7 +120,7 @@ impl InventoryStore {
         owner: &SetOwner,
         listed: Option<Box<ListedPage>>,
         fences: &[Fence],
-    ) -> Result<LoadedInventory, Fault> {
+    ) -> Result<LoadedInventory, LoadError> {
         let key = self.sequence_key(owner, 0);
         self.config.stamp(&key, fences).await?;
         let numbers = self.numbers(&key).await?;
@@ -130,7 +153,7 @@ impl InventoryStore {
         head: Page,
         found: ObjectSet,
         numbers: &Numbers,
-    ) -> Result<LoadedInventory, Fault> {
+    ) -> Result<LoadedInventory, LoadError> {
         let (mut stored, mut inventory) = (self.blank(owner), Inventory::new());
         let spec = found.spec;
         if spec.owner.uid != owner.uid || spec.configurator.uid != self.configurator.uid {

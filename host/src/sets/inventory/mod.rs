@@ -39,7 +39,7 @@ use kube::core::{ObjectMeta, Request};
 use parking_lot::Mutex;
 use serde_json::json;
 
-pub(super) use self::loading::LoadedInventory;
+pub(super) use self::loading::{LoadError, LoadedInventory};
 use self::member::{member_spec, read_member};
 use self::page::Page;
 use self::pages::{PAGE_SIZE, Pages};
@@ -205,24 +205,14 @@ impl InventoryStore {
     /// # Errors
     /// Fails if the API request fails.
     pub(crate) async fn exists(&self, owner: &SetOwner) -> Result<bool, Fault> {
-        let object_set = self.name_of(owner);
-        let found = self
-            .api(&object_set.namespace)
-            .get_metadata_opt(&object_set.name)
-            .await;
-        let found = found
-            .map_err(|error| fault_of(&format!("the ObjectSet {object_set}"), false, &error))?;
-        Ok(found.is_some())
+        Ok(self.get_metadata(&self.name_of(owner)).await?.is_some())
     }
 
     /// Fails with a conflict unless the server still has this version of the inventory.
     pub(super) async fn check_current(&self, stored: &StoredInventory) -> Result<(), Fault> {
         for page in &stored.pages {
-            let name = &page.object_set;
-            let found = self.api(&name.namespace).get_metadata_opt(&name.name).await;
-            let found =
-                found.map_err(|error| fault_of(&format!("the ObjectSet {name}"), false, &error))?;
-            if found.and_then(|found| found.metadata.resource_version) != page.resource_version {
+            let found = self.get_metadata(&page.object_set).await?;
+            if found.and_then(|found| found.resource_version) != page.resource_version {
                 return Err(page.conflict());
             }
         }
@@ -231,10 +221,7 @@ impl InventoryStore {
 
     /// Returns the status of an owner's set, if it has one.
     pub(super) async fn status(&self, owner: &SetOwner) -> Result<Option<ObjectSetStatus>, Fault> {
-        let object_set = self.name_of(owner);
-        let found = (self.api(&object_set.namespace).get_opt(&object_set.name)).await;
-        let found = found
-            .map_err(|error| fault_of(&format!("the ObjectSet {object_set}"), false, &error))?;
+        let found = self.get(&self.name_of(owner)).await?;
         Ok(found.and_then(|found| found.status))
     }
 
@@ -330,7 +317,10 @@ impl InventoryStore {
             return Ok(());
         }
         let mut read = head.clone();
-        let found = self.read_page(&mut read).await?;
+        let found = self
+            .read_page(&mut read)
+            .await
+            .map_err(LoadError::into_fault)?;
         if read.resource_version != head.resource_version {
             return Err(head.conflict());
         }
@@ -366,16 +356,13 @@ impl InventoryStore {
         let mut pages = Vec::new();
         loop {
             let mut page = self.page(&object_set, owner, pages.len());
-            let name = &page.object_set;
-            let found = self.api(&name.namespace).get_metadata_opt(&name.name).await;
-            let description = format!("the ObjectSet {name}");
-            let found = found.map_err(|error| fault_of(&description, false, &error))?;
+            let found = self.get_metadata(&page.object_set).await?;
             if found.is_none() && pages.len() >= numbers.len() {
                 break;
             }
             if let Some(found) = found {
-                page.resource_version = found.metadata.resource_version;
-                page.uid = found.metadata.uid.unwrap_or_default();
+                page.resource_version = found.resource_version;
+                page.uid = found.uid.unwrap_or_default();
             }
             pages.push(page);
         }
@@ -386,16 +373,15 @@ impl InventoryStore {
     }
 
     /// Writes the status of an inventory without trusting its spec. `status` receives the stored one.
+    ///
+    /// The name ties the `ObjectSet` to this owner. Other uids in its spec come from an edit or a backup, and no other set has it.
     pub(super) async fn publish_unopened(
         &self,
         owner: &SetOwner,
         status: impl FnOnce(Option<&ObjectSetStatus>) -> Redacted<ObjectSetStatus>,
     ) -> Result<(), Fault> {
         let name = self.name_of(owner);
-        let found = self.api(&name.namespace).get_opt(&name.name).await;
-        let found =
-            found.map_err(|error| fault_of(&format!("the ObjectSet {name}"), false, &error))?;
-        let Some(found) = found else {
+        let Some(found) = self.get(&name).await? else {
             return Ok(());
         };
         let mut head = self.page(&name, owner, 0);
@@ -483,6 +469,18 @@ impl InventoryStore {
             0 => format!("{}{}", self.prefix, owner.uid),
             _ => format!("{}{}/{index}", self.prefix, owner.uid),
         }
+    }
+
+    async fn get(&self, name: &ObjectRef) -> Result<Option<ObjectSet>, Fault> {
+        let found = self.api(&name.namespace).get_opt(&name.name).await;
+        found.map_err(|error| fault_of(&format!("the ObjectSet {name}"), false, &error))
+    }
+
+    async fn get_metadata(&self, name: &ObjectRef) -> Result<Option<ObjectMeta>, Fault> {
+        let found = self.api(&name.namespace).get_metadata_opt(&name.name).await;
+        let found =
+            found.map_err(|error| fault_of(&format!("the ObjectSet {name}"), false, &error))?;
+        Ok(found.map(|found| found.metadata))
     }
 
     fn api(&self, namespace: &str) -> Api<ObjectSet> {

@@ -14,7 +14,7 @@ use kube::api::{DeleteParams, Patch, PatchParams, PostParams, Preconditions};
 use kube::core::{ObjectMeta, Request};
 use serde_json::json;
 
-use super::InventoryStore;
+use super::{InventoryStore, LoadError};
 use crate::cluster::faults::fault_of;
 use crate::cluster::race::Race;
 use crate::objects::{WrittenObject, hash};
@@ -62,22 +62,22 @@ impl Page {
         }
     }
 
-    /// Returns the fault for a page that something other than a host changed or deleted.
-    pub(super) fn damaged(&self, problem: &str) -> Fault {
+    /// Returns the error for a page that something other than a host changed or deleted.
+    pub(super) fn damaged(&self, problem: &str) -> LoadError {
         let message = format!(
             "the ObjectSet {} {problem}, so its members can be neither written nor deleted; restore it as it was, or abandon the set by adding the annotation {} to its owner",
             self.object_set,
             marks::ABANDON
         );
-        Fault::new(FaultKind::ResourceGeneric, message)
+        LoadError::Damaged(Fault::new(FaultKind::ResourceGeneric, message))
     }
 
-    /// Returns the fault for a page that a new seal would repair.
-    fn refused(&self, problem: &str) -> Fault {
-        let mut fault = self.damaged(problem);
+    /// Returns the error for a page that a new seal would repair.
+    fn refused(&self, problem: &str) -> LoadError {
+        let mut fault = self.damaged(problem).into_fault();
         fault.message +=
             ". If the state key or the records were lost, run `configurator store reseal`";
-        fault
+        LoadError::Damaged(fault)
     }
 
     /// Returns whether a host with this key wrote the spec to this page.
@@ -112,12 +112,8 @@ impl InventoryStore {
     ///
     /// # Errors
     /// Fails if the API request fails, or if something other than a host changed the page.
-    pub(super) async fn read_page(&self, page: &mut Page) -> Result<Option<ObjectSet>, Fault> {
-        let name = &page.object_set;
-        let found = self.api(&name.namespace).get_opt(&name.name).await;
-        let description = format!("the ObjectSet {name}");
-        let found = found.map_err(|error| fault_of(&description, false, &error))?;
-        let Some(found) = found else {
+    pub(super) async fn read_page(&self, page: &mut Page) -> Result<Option<ObjectSet>, LoadError> {
+        let Some(found) = self.get(&page.object_set).await? else {
             return match page.recorded {
                 0 => Ok(None),
                 _ => Err(page.damaged("is missing")),
@@ -131,7 +127,7 @@ impl InventoryStore {
         &self,
         page: &mut Page,
         mut found: ObjectSet,
-    ) -> Result<ObjectSet, Fault> {
+    ) -> Result<ObjectSet, LoadError> {
         let spec = &found.spec;
         let key = self.key.get().await?;
         if !page.is_sealed(key, spec)? {

@@ -139,11 +139,6 @@ impl InventoryStore {
             && configurator.name == self.configurator.name
     }
 
-    async fn get(&self, name: &ObjectRef) -> Result<Option<ObjectSet>, Fault> {
-        let found = self.api(&name.namespace).get_opt(&name.name).await;
-        found.map_err(|error| fault_of(&format!("the ObjectSet {name}"), false, &error))
-    }
-
     /// Reads the inventory of the restored owner that now has this uid. Returns the reason instead if no host wrote it for that owner.
     pub(crate) async fn read_restored(
         &self,

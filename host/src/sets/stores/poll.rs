@@ -55,10 +55,10 @@ async fn poll_members(
         .into_iter()
         .map(|member| poll_member(sets, clock, member));
     let polls = stream::iter(polls).buffer_unordered(MAX_CONCURRENT_READS);
-    polls.filter_map(std::future::ready).collect().await
+    polls.concat().await
 }
 
-async fn poll_member(sets: &Sets, clock: &SharedClock, member: PolledMember) -> Option<ObjectRef> {
+async fn poll_member(sets: &Sets, clock: &SharedClock, member: PolledMember) -> Vec<ObjectRef> {
     let PolledMember { set, key } = member;
     let observation = match sets.stores.poll(&key).await {
         Ok(Some(object)) => MemberObservation::Object(Box::new(object)),
@@ -68,8 +68,8 @@ async fn poll_member(sets: &Sets, clock: &SharedClock, member: PolledMember) -> 
         Err(fault) => {
             let error = fault.message;
             tracing::warn!(member = %key, error, "a member of a set cannot be read; the host retries");
-            return None;
+            return Vec::new();
         }
     };
-    sets.observe(&set, key, observation, clock.now())
+    sets.observe(Some(&set), key, observation, clock.now())
 }

@@ -14,6 +14,7 @@ mod objects;
 mod promises;
 mod readiness;
 mod recovery;
+mod refusals;
 mod releases;
 mod replacements;
 mod stage;
