@@ -35,7 +35,6 @@ const RELEASES: [Release; 3] = [
             "apiserver",
             "background",
             "build",
-            "--release",
             "cli",
             "cluster",
             "core",
@@ -92,6 +91,7 @@ pub fn released_programs() -> Result<()> {
                 with_release(release, |mut cargo, target| {
                     languages::run(cargo.args([
                         "build",
+                        "--release",
                         "--locked",
                         "--package=configurator-cli",
                     ]))?;
