@@ -91,11 +91,19 @@ impl SetId {
                 nonce: annotation(object, NONCE).unwrap_or_default().to_owned(),
             },
             Some(id) => MemberOwner::Other(match annotation(object, OBJECT_SET) {
-                Some(name) => format!("the ObjectSet {name}"),
-                None => format!("the ApplySet {id}"),
+                Some(name) if !self.is_named(name) => format!("the ObjectSet {name}"),
+                _ => format!("the ApplySet {id}"),
             }),
             None => controller_of(object).map_or(MemberOwner::Unowned, MemberOwner::Other),
         }
+    }
+
+    /// Returns whether a value of the annotation [`OBJECT_SET`] names this set. Another tool changes only the label when it takes an object.
+    fn is_named(&self, annotation: &str) -> bool {
+        annotation.split_once('/').is_some_and(|(namespace, name)| {
+            let (namespace, name) = (namespace.to_owned(), name.to_owned());
+            Self::of(&ObjectRef { namespace, name }) == *self
+        })
     }
 
     /// Works like [`owner_of`](Self::owner_of) for the set of the owner with this uid. An object that an earlier operator has created for
@@ -366,6 +374,10 @@ mod tests {
         check(
             json!({"metadata": {"labels": {PART_OF: "x"}, "annotations": {OBJECT_SET: "shop/other"}}}),
             expect![[r#"Other("the ObjectSet shop/other")"#]],
+        );
+        check(
+            json!({"metadata": {"labels": {PART_OF: "x"}, "annotations": {OBJECT_SET: "shop/web-1"}}}),
+            expect![[r#"Other("the ApplySet x")"#]],
         );
         check(
             json!({"metadata": {"ownerReferences": [{"kind": "Job", "name": "a"}, {"kind": "ReplicaSet", "name": "b", "controller": true}]}}),
