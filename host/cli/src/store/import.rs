@@ -112,6 +112,12 @@ pub async fn import(args: &ImportArgs) -> Result<()> {
         listed(&changed)
     );
     if args.dry_run {
+        outln!(
+            "the archive can be imported: {} to add, {} to overwrite, {} to delete; nothing was written",
+            missing.len(),
+            changed.len(),
+            if args.prune { extra.len() } else { 0 }
+        );
         return Ok(());
     }
     if !args.prune && !extra.is_empty() {
