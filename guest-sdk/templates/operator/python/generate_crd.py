@@ -4,9 +4,9 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from myobject_types import MyType
 from mashumaro.jsonschema import build_json_schema
 from mashumaro.jsonschema.plugins import DocstringDescriptionPlugin
+from myobject_types import MyType
 
 
 def structural(schema: dict[str, Any]) -> dict[str, Any]:
