@@ -76,7 +76,7 @@ fn phases() -> Result<()> {
 
 #[test]
 fn tests() -> Result<()> {
-    ["scenarios", "testing"]
+    ["scenarios", "testing", "load-testing"]
         .into_iter()
         .try_for_each(check_guide)
 }
