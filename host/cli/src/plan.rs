@@ -118,7 +118,11 @@ enum Format {
 /// Fails if a file is invalid or the host cannot compute the plan.
 pub fn plan(args: PlanArgs) -> Result<ExitCode> {
     let named = args.configurator.as_deref().map(key_of).transpose()?;
-    let owners: Vec<ObjectRef> = args.owners.iter().map(|text| owner_of(text)).collect();
+    let owners: Vec<ObjectRef> = args
+        .owners
+        .iter()
+        .map(|text| ObjectRef::parse(text))
+        .collect();
     let targets = targets::targets(manifests::read(&args.files)?, named, !owners.is_empty())?;
     let module = args.module.map(|file| {
         crate::source_code::read_module(&file)
@@ -155,7 +159,7 @@ pub fn plan(args: PlanArgs) -> Result<ExitCode> {
 /// # Errors
 /// Fails if the revision does not exist or the host cannot compute the plan.
 pub fn undo(args: UndoArgs) -> Result<ExitCode> {
-    let owner = owner_of(&args.owner);
+    let owner = ObjectRef::parse(&args.owner);
     let subject = match args.release {
         true => Subject::Released(owner),
         false => Subject::Undone { owner, to: args.to },
@@ -253,12 +257,4 @@ fn exit_code<'a>(previews: impl IntoIterator<Item = &'a Preview>, executes: bool
         }
     }
     code
-}
-
-fn owner_of(text: &str) -> ObjectRef {
-    let (namespace, name) = text.split_once('/').unwrap_or(("", text));
-    ObjectRef {
-        namespace: namespace.to_owned(),
-        name: name.to_owned(),
-    }
 }

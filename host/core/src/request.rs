@@ -90,6 +90,17 @@ impl ObjectRef {
             name: name.to_owned(),
         }
     }
+
+    /// Parses `NAMESPACE/NAME` or `NAME`, as a reference displays itself. Checks neither part.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn parse(text: &str) -> Self {
+        let (namespace, name) = text.split_once('/').unwrap_or(("", text));
+        Self {
+            namespace: namespace.to_owned(),
+            name: name.to_owned(),
+        }
+    }
 }
 
 impl fmt::Display for ObjectRef {

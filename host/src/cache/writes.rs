@@ -338,11 +338,7 @@ impl<'a> Write<'a> {
             LazyObject::parse(object.clone())?.version()
         });
         if response.changed {
-            let (namespace, name) = scope.object.split_once('/').unwrap_or(("", &scope.object));
-            let owner = ObjectRef {
-                namespace: namespace.to_owned(),
-                name: name.to_owned(),
-            };
+            let owner = ObjectRef::parse(&scope.object);
             cache.parts.writes.loops.on_write(&owner, || {
                 let body = request
                     .body

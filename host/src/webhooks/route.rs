@@ -33,13 +33,9 @@ impl Route {
         let path = path.strip_suffix(SCALE_SUFFIX).unwrap_or(path);
         let (hook, rest) = path.strip_prefix('/')?.split_once('/')?;
         let (key, uid) = rest.rsplit_once('/')?;
-        let (namespace, name) = key.split_once('/').unwrap_or(("", key));
         Some(Self {
             hook: Hook::ALL.into_iter().find(|known| known.name() == hook)?,
-            key: ObjectRef {
-                namespace: namespace.to_owned(),
-                name: name.to_owned(),
-            },
+            key: ObjectRef::parse(key),
             uid: uid.to_owned(),
         })
     }

@@ -41,14 +41,11 @@ impl ConfiguratorArgs {
 /// # Errors
 /// Fails if the name is malformed.
 pub fn key_of(text: &str) -> Result<ObjectRef> {
-    let (namespace, name) = text.split_once('/').unwrap_or(("", text));
-    if name.is_empty() || name.contains('/') {
+    let key = ObjectRef::parse(text);
+    if key.name.is_empty() || key.name.contains('/') {
         bail!("invalid Configurator name {text:?}; write NAME or NAMESPACE/NAME");
     }
-    Ok(ObjectRef {
-        namespace: namespace.to_owned(),
-        name: name.to_owned(),
-    })
+    Ok(key)
 }
 
 /// Fetches a Configurator by the name that a user gave. A plain `NAME` is a Configurator in the client's namespace or a ClusterConfigurator.

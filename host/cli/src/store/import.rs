@@ -113,7 +113,7 @@ pub async fn import(args: &ImportArgs) -> Result<()> {
     );
     if args.dry_run {
         outln!(
-            "the archive can be imported: {} to add, {} to overwrite, {} to delete; nothing was written",
+            "the archive fits the stores: {} to add, {} to overwrite, {} to delete; nothing was written",
             missing.len(),
             changed.len(),
             if args.prune { extra.len() } else { 0 }

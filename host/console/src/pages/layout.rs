@@ -149,7 +149,7 @@ fn tabs(reader: &Reader) -> Markup {
     };
     let status = match object.as_str() {
         "" => Route::Configurator(key.clone()),
-        object => Route::Object(key.clone(), object_key(object)),
+        object => Route::Object(key.clone(), ObjectRef::parse(object)),
     };
     let mut tabs = vec![("Status", status.to_string(), route.is_live())];
     if options.reachable_recordings().is_some() {
@@ -172,15 +172,6 @@ fn tabs(reader: &Reader) -> Markup {
                 @for (label, link, is_current) in tabs { a href=(link) aria-current=[is_current.then_some("page")] { (label) } }
             }
         }
-    }
-}
-
-/// Parses `NAMESPACE/NAME` or `NAME`.
-pub(super) fn object_key(text: &str) -> ObjectRef {
-    let (namespace, name) = text.split_once('/').unwrap_or(("", text));
-    ObjectRef {
-        namespace: namespace.to_owned(),
-        name: name.to_owned(),
     }
 }
 

@@ -118,7 +118,7 @@ fn parse_key(name: &str) -> Option<MemberKey> {
         .split_once(' ')
         .filter(|(kind, _)| !kind.ends_with("-store"))?;
     let (kind, group) = kind.split_once('.').unwrap_or((kind, ""));
-    let ObjectRef { namespace, name } = super::layout::object_key(object);
+    let ObjectRef { namespace, name } = ObjectRef::parse(object);
     Some(MemberKey::Kubernetes {
         group: group.to_owned(),
         kind: kind.to_owned(),

@@ -8,7 +8,7 @@ use maud::{Markup, html};
 use tokio::task::spawn_blocking;
 
 use super::comparison::{chosen_module, read_module};
-use super::layout::{Page, object_key};
+use super::layout::Page;
 use crate::Error;
 use crate::queries::plans::{summary, verb};
 use crate::reader::Reader;
@@ -31,8 +31,8 @@ pub(super) async fn page(reader: &Reader, key: &ObjectRef) -> Result<Page, Error
     );
     let subject = match (object, is_deleted) {
         ("", _) => Subject::All,
-        (_, false) => Subject::Stored(vec![object_key(object)]),
-        (_, true) => Subject::Deleted(vec![object_key(object)]),
+        (_, false) => Subject::Stored(vec![ObjectRef::parse(object)]),
+        (_, true) => Subject::Deleted(vec![ObjectRef::parse(object)]),
     };
     let (mut request, modules) = (
         PreviewRequest::new(key.clone(), subject),

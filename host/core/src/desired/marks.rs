@@ -90,20 +90,15 @@ impl SetId {
             Some(id) if id == self.0 => MemberOwner::ThisSet {
                 nonce: annotation(object, NONCE).unwrap_or_default().to_owned(),
             },
+            // Another tool changes only the label when it takes an object, so the annotation may be outdated.
             Some(id) => MemberOwner::Other(match annotation(object, OBJECT_SET) {
-                Some(name) if !self.is_named(name) => format!("the ObjectSet {name}"),
+                Some(name) if Self::of(&ObjectRef::parse(name)).0 == id => {
+                    format!("the ObjectSet {name}")
+                }
                 _ => format!("the ApplySet {id}"),
             }),
             None => controller_of(object).map_or(MemberOwner::Unowned, MemberOwner::Other),
         }
-    }
-
-    /// Returns whether a value of the annotation [`OBJECT_SET`] names this set. Another tool changes only the label when it takes an object.
-    fn is_named(&self, annotation: &str) -> bool {
-        annotation.split_once('/').is_some_and(|(namespace, name)| {
-            let (namespace, name) = (namespace.to_owned(), name.to_owned());
-            Self::of(&ObjectRef { namespace, name }) == *self
-        })
     }
 
     /// Works like [`owner_of`](Self::owner_of) for the set of the owner with this uid. An object that an earlier operator has created for
@@ -371,9 +366,14 @@ mod tests {
             json!({"metadata": part_of("applyset-x-v1")}),
             expect![[r#"Other("the ApplySet applyset-x-v1")"#]],
         );
+        let other = SetId::of(&ObjectRef::parse("shop/other"));
+        check(
+            json!({"metadata": {"labels": {PART_OF: other.as_str()}, "annotations": {OBJECT_SET: "shop/other"}}}),
+            expect![[r#"Other("the ObjectSet shop/other")"#]],
+        );
         check(
             json!({"metadata": {"labels": {PART_OF: "x"}, "annotations": {OBJECT_SET: "shop/other"}}}),
-            expect![[r#"Other("the ObjectSet shop/other")"#]],
+            expect![[r#"Other("the ApplySet x")"#]],
         );
         check(
             json!({"metadata": {"labels": {PART_OF: "x"}, "annotations": {OBJECT_SET: "shop/web-1"}}}),

@@ -115,7 +115,7 @@ async fn an_import_continues_after_a_kill_and_replaces_nothing_unasked() -> Resu
     assert_has(&import("").fails()?, "other values for the key \"basic/1\"");
     assert_has(
         &import("--overwrite --prune --dry-run").succeeds()?,
-        "would delete the key \"basic/extra\"\nthe archive can be imported: 1 to add, 1 to overwrite, 1 to delete;",
+        "would delete the key \"basic/extra\"\nthe archive fits the stores: 1 to add, 1 to overwrite, 1 to delete;",
     );
     assert_has(
         &import("--overwrite").succeeds()?,
