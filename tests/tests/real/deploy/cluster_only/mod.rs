@@ -5,6 +5,7 @@ mod laptop;
 mod requests;
 mod restore;
 mod scene;
+mod uninstall;
 
 use configurator_tests::controlplane::ControlPlaneOptions;
 
