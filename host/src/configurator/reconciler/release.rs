@@ -28,6 +28,8 @@ use crate::telemetry::report::ReconcilerReport;
 
 /// The delay before the host retries a failed removal of finalizers.
 const RELEASE_RETRY_DELAY: Duration = Duration::from_secs(5);
+/// The interval for checking whether the host may now put its finalizer on a Configurator with a ledger.
+const PERMISSION_POLL_INTERVAL: Duration = Duration::from_secs(20);
 /// The interval for checking whether other hosts still run a Configurator that is being deleted.
 const HOSTS_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -46,6 +48,8 @@ pub(super) struct Finalizers {
     checks: u32,
     /// The number of objects that the deletion leaves without a cleanup, and whether the host has reported them.
     left: (usize, bool),
+    /// True once the host has said that it lacks the permission for the finalizer of a ledger.
+    has_reported_permission: bool,
 }
 
 impl Finalizers {
@@ -113,7 +117,7 @@ impl Reconciler {
             }
             let fault = |error| crate::cluster::faults::fault_of("the Configurator", true, &error);
             if !may_guard(&host, &key).await.map_err(fault)? {
-                tracing::warn!(configurator = %key, "deleting the Configurator will not wait for its cleanups, because the host lacks `patch` on it in a ClusterRole; apply the output of `configurator rbac`");
+                self.await_permission(&resource);
                 return Ok(());
             }
             (add_own_finalizer(&host.client, &key, &BTreeSet::new()).await).map_err(fault)
@@ -123,6 +127,18 @@ impl Reconciler {
             self.loads
                 .schedule_recheck(host.clock.now().after(RELEASE_RETRY_DELAY));
         }
+    }
+
+    /// Names the permission that the finalizer of a ledger needs, and asks for it again later.
+    fn await_permission(&mut self, resource: &resource::Configurator) {
+        if !std::mem::replace(&mut self.finalizers.has_reported_permission, true) {
+            let message = "deleting the Configurator will not wait for its cleanups, because the host lacks `patch` on it in a ClusterRole; \
+                 apply the output of `configurator rbac`";
+            tracing::warn!(configurator = %resource.key(), "{message}");
+            self.publish_warning(resource, "PermissionsDenied", message.to_owned());
+        }
+        self.loads
+            .schedule_recheck(self.host.clock.now().after(PERMISSION_POLL_INTERVAL));
     }
 
     /// Guards a held Configurator. It may never have run, but restored objects bring its finalizer along.

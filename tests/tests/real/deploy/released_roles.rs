@@ -9,7 +9,7 @@ use configurator_tests::program::Program;
 use configurator_tests::world::read;
 use flate2::read::GzDecoder;
 
-use super::cluster::{Cluster, file};
+use super::cluster::{Cluster, file, rbac};
 use super::least_privilege::Account;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -64,5 +64,51 @@ async fn a_set_a_flow_a_one_file_operator_and_a_chart_need_no_other_rule() -> Re
     let mut denied = account.audited_requests(&cluster);
     denied.retain(|(code, _)| *code == 403);
     assert!(denied.is_empty(), "{denied:?}");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_ledger_names_its_missing_rule_and_uses_it_without_a_restart() -> Result<()> {
+    let (frozen, folder) = (file("tests/compat/b3062aa4"), tempfile::tempdir()?);
+    let ledger = frozen.join("manifests/ledger.yaml");
+    let cluster = Cluster::private(&ControlPlaneOptions::default()).await;
+    let apply = |manifests: &str| cluster.kubectl("apply --server-side -f -", manifests);
+    apply(&Program::new("crds").succeeds()?);
+    cluster.kubectl("wait --for=condition=Established crd --all", "");
+    let roles = |flags: &str| rbac(&[&ledger], &format!("--name host --namespace host {flags}"));
+    // Like the roles of 0.3.0, these lack the rule for the finalizer of a ledger.
+    let account = Account::new(&cluster, "host", &roles("--no-finalizers"));
+    apply(&read(&frozen.join("additions/policy.yaml"))?);
+    apply(&read(&ledger)?);
+    let host = Program::new("run")
+        .arg("--kubeconfig")
+        .arg(&account.kubeconfig)
+        .arg("--modules")
+        .arg(guests::folder()?)
+        .arg("--data-dir")
+        .arg(folder.path())
+        .start()?;
+    let prints = |arguments: &str, part: &str| cluster.kubectl(arguments, "").contains(part);
+    let is_guarded = async || {
+        prints(
+            "get configurator visitors -o jsonpath={.metadata.finalizers}",
+            "configurator.dev/release",
+        )
+    };
+
+    let is_named = async || {
+        prints(
+            "get events --field-selector reason=PermissionsDenied -o jsonpath={.items[*].message}",
+            "will not wait for its cleanups",
+        )
+    };
+    host.until_stderr("will not wait for its cleanups")?;
+    cluster.until("an Event names the rule", is_named).await;
+    assert!(!is_guarded().await);
+
+    apply(&roles(""));
+    cluster
+        .until("the Configurator has its finalizer", is_guarded)
+        .await;
     Ok(())
 }
