@@ -17,16 +17,19 @@ use jiff::fmt::rfc2822::DateTimeParser;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::authorization::v1::ResourceAttributes;
 use kube::Client;
-use kube::api::{ApiResource, DynamicObject, ListParams};
+use kube::api::{ApiResource, DynamicObject, GetParams, ListParams};
 
 use crate::cache::CacheFolderArgs;
 use crate::configurators::doubts::{self, Doubts};
 use crate::connection::NamespaceArgs;
 use crate::escape::Escaped;
+use crate::manifests::is_current;
 use crate::style::{BAD, GOOD, WAITING};
 
 /// The API group of the host's resources.
 const GROUP: &str = "configurator.dev";
+/// The path of the CustomResourceDefinitions.
+const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 /// The time that each check of the cluster may take.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The largest accepted difference between the local clock and the API server's clock.
@@ -187,6 +190,10 @@ async fn check_cluster(client: &Client, host_namespace: &str) -> bool {
         & report("resources", with_timeout(check_resources(client)).await)
         & report("permissions", with_timeout(check_permissions(client)).await)
         & check_hosts(client, host_namespace).await;
+    // The hosts may run another release than this program, so a difference is only a warning.
+    if let Err(error) = with_timeout(check_definitions(client)).await {
+        report_optional("CRDs", Err(error));
+    }
     // The remaining permissions are optional, because a tenant does not need them.
     let cluster_wide = with_timeout(check_cluster_permissions(client)).await;
     report_optional("cluster permissions", cluster_wide);
@@ -361,6 +368,26 @@ async fn check_resources(client: &Client) -> Result<String> {
         missing.join(", ")
     );
     Ok(format!("all {GROUP} CRDs are installed"))
+}
+
+/// Fails if an installed definition differs from this program's. Skips those that are missing, or that the user may not read.
+async fn check_definitions(client: &Client) -> Result<String> {
+    let mut different = Vec::new();
+    for definition in configurator_host::resource::each_definition() {
+        let name = objects::text(&definition, "/metadata/name");
+        let get = kube::core::Request::new(DEFINITIONS).get(name, &GetParams::default())?;
+        if let Ok(live) = client.request(get).await
+            && !is_current(&definition, &live)
+        {
+            different.push(name.to_owned());
+        }
+    }
+    ensure!(
+        different.is_empty(),
+        "the cluster has another version of {} than this program; if you upgrade to its release, run `configurator crds | kubectl apply --server-side --force-conflicts -f -`",
+        different.join(", ")
+    );
+    Ok(String::new())
 }
 
 /// Returns the permissions that the user lacks. An empty namespace means the whole cluster.

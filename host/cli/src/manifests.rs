@@ -273,13 +273,7 @@ async fn apply_crd(client: &Client, collection: &str, object: Value) -> anyhow::
     let live = client.request::<Value>(get).await.ok();
     live.iter()
         .try_for_each(crate::compat::files::check_definition)?;
-    let is_same = match (&live, object.get("spec")) {
-        (Some(live), Some(desired)) => live
-            .get("spec")
-            .is_some_and(|live| difference(desired, live).is_none()),
-        _ => false,
-    };
-    if is_same {
+    if live.as_ref().is_some_and(|live| is_current(&object, live)) {
         return Ok(());
     }
     let manifest = Manifest {
@@ -303,6 +297,12 @@ async fn apply_crd(client: &Client, collection: &str, object: Value) -> anyhow::
             applied.with_context(|| format!("cannot apply the CustomResourceDefinition for {kind}"))
         }
     }
+}
+
+/// Returns whether a CustomResourceDefinition in a cluster has everything that the program's has.
+pub fn is_current(definition: &Value, live: &Value) -> bool {
+    (definition.get("spec").zip(live.get("spec")))
+        .is_some_and(|(desired, live)| difference(desired, live).is_none())
 }
 
 /// Returns whether a cluster error is transient, that is, whether it may clear without a local change.

@@ -40,8 +40,11 @@ const GROUPS: [&str; 2] = ["configurator.dev", "infra.testplane.io"];
 #[derive(Args)]
 pub struct ValidateArgs {
     /// Files or folders with manifests, or `-` for the standard input.
-    #[arg(required_unless_present = "config")]
+    #[arg(required_unless_present_any = ["config", "filename"])]
     files: Vec<PathBuf>,
+    /// The same as FILES, spelled as in kubectl.
+    #[arg(short, long, value_name = "FILE")]
+    filename: Vec<PathBuf>,
     /// Folders with modules. Default: the folder of each manifest.
     #[arg(
         long,
@@ -63,8 +66,9 @@ pub struct ValidateArgs {
 /// # Errors
 /// Fails if a file cannot be read.
 pub fn validate(args: &ValidateArgs) -> anyhow::Result<ExitCode> {
+    let files = [&args.files[..], &args.filename].concat();
     if args.expand {
-        return print_expansions(&args.files);
+        return print_expansions(&files);
     }
     let mut invalid = 0;
     let mut guest_memory = None;
@@ -79,8 +83,8 @@ pub fn validate(args: &ValidateArgs) -> anyhow::Result<ExitCode> {
         invalid += usize::from(!errors.is_empty());
         print_result(&file.display().to_string(), "", &errors);
     }
-    if !args.files.is_empty() {
-        invalid += validate_manifests(&args.files, &args.modules, guest_memory)?;
+    if !files.is_empty() {
+        invalid += validate_manifests(&files, &args.modules, guest_memory)?;
     }
     Ok(match invalid {
         0 => ExitCode::SUCCESS,

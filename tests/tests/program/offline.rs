@@ -223,7 +223,7 @@ fn validate_checks_settings() -> Result<()> {
         ✗ settings.toml
           sharding.shards: sharding requires a shared secret store, but the embedded store belongs to one host. Each host would generate its own secrets and reject the states that other hosts sealed; set vault.addresses and vault.auth, or pass --cluster-store
         ✓ pod-config.yaml pod-config
-    "#]].assert_eq(&validate("--config settings.toml pod-config.yaml --modules modules").fails()?);
+    "#]].assert_eq(&validate("--config settings.toml -f pod-config.yaml --modules modules").fails()?);
     let vault = "[vault]\naddresses = [\"https://127.0.0.1:0\"]\nauth = {method = \"kubernetes\", role = \"configurator\"}\n";
     sandbox.write("settings.toml", &format!("{shared}{vault}"))?;
     expect![[r#"

@@ -333,6 +333,13 @@ fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
         ✓ Pod permissions: you can read logs and fetch recordings in the namespace "configurator"
         exit status: 0
     "#]].assert_eq(&doctor(run(&cluster, "doctor"))?);
+    cluster.kubectl(r#"patch crd flows.configurator.dev --type=merge --patch {"spec":{"names":{"categories":["old"]}}}"#)?;
+    let printed = doctor(run(&cluster, "doctor"))?;
+    assert!(
+        printed.contains("! CRDs: the cluster has another version of flows.configurator.dev than")
+            && printed.ends_with("exit status: 0\n"),
+        "{printed}"
+    );
     let problems = |program| {
         let printed = doctor(program)?;
         let lines = printed.split_inclusive('\n');
