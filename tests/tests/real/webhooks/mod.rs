@@ -189,8 +189,9 @@ async fn check_handlers(client: &Client) -> Result<()> {
     }
     for (spec, part) in [
         (json!({"mode": "trap"}), "unreachable"),
-        (json!({"mode": "loop"}), "200ms"),
         (json!({"mode": "write"}), "may only set `output`"),
+        // The call after this one would run at a low priority.
+        (json!({"mode": "loop"}), "200ms"),
         (json!({"note": "x".repeat(100_000)}), "inputSize"),
     ] {
         contains(&attempt(client, "default", spec).await?, part)?;

@@ -361,8 +361,6 @@ async fn a_new_host_serves_the_webhook_that_a_denied_edit_has_left() -> Result<(
     tenant["spec"]["watch"] = json!({"apiVersion": "v1", "kind": "Secret"});
     apply(client, &tenant).await?;
     until_status(client, &tenant, "WatchNotAllowed").await?;
-    drop(host);
-    // A restore's doubt about the revision ends only when it runs.
     let store = KubernetesRecordStore::new(
         client.clone(),
         NAMESPACE,
@@ -372,13 +370,19 @@ async fn a_new_host_serves_the_webhook_that_a_denied_edit_has_left() -> Result<(
         let (key, record) = store.scan("effects/").await?.pop().context("no record")?;
         anyhow::Ok((key, serde_json::from_str::<Value>(&record)?))
     };
+    // A status waits only two seconds for the record.
+    until_contains("2", async || Ok(read().await?.1["seen"].to_string())).await?;
+    drop(host);
+    // A restore's doubt about the revision ends only when it runs.
     let (key, mut record) = read().await?;
     (record["revision"]["doubt"], record["seen_spec"]) = (json!("Canary"), Value::Null);
     store
         .write(vec![Write::Put(key, record.to_string())], &[])
         .await?;
-    let _host = start()?;
-    until_attempt(client, "shop", json!({"size": 1}), "blue").await?;
+    let host = start()?;
+    until_attempt(client, "shop", json!({"size": 1}), "blue")
+        .await
+        .with_context(|| host.stderr())?;
     until_contains("sha256", async || {
         Ok(read().await?.1["seen_spec"].to_string())
     })
