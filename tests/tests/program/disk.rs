@@ -177,7 +177,8 @@ fn runs_wait_for_disk_space_and_resume_automatically() -> Result<()> {
         "{reason}"
     );
     let done = |text: &str| text.matches('✓').count();
-    assert!((1..PODS).contains(&done(&printed)), "{printed}");
+    // Several runs write at once, so the first one that reports may already have found the disk full.
+    assert!(done(&printed) < PODS, "{printed}");
 
     disk.grow(64 << 10)?;
     host.until_stdout("every Pod is configured", |text| done(text) == PODS)?;
