@@ -47,6 +47,8 @@ pub use self::telemetry::{events, metrics, observer, redaction, report};
 #[doc(hidden)]
 pub use self::cache::unchanged;
 #[doc(hidden)]
+pub use self::run::object_status::released::end_conditions;
+#[doc(hidden)]
 pub use self::telemetry::cause::of_step as cause_of_step;
 #[doc(hidden)]
 pub use self::watching::informers::list_and_watch;

@@ -2,6 +2,7 @@
 
 mod conditions;
 mod conflicts;
+pub(crate) mod released;
 
 use std::borrow::Cow;
 

@@ -6,6 +6,7 @@ use anyhow::{Result, ensure};
 use clap::Args;
 use configurator_console::queries::control::patch;
 use configurator_host::deletion::holders::{self, Holder, KINDS_ANNOTATION, kind_name};
+use configurator_host::end_conditions;
 use kube::ResourceExt as _;
 use serde_json::json;
 
@@ -49,11 +50,17 @@ pub fn release(args: &ReleaseArgs) -> Result<ExitCode> {
                 outln!("kept {}: a restored object waits for its set; run `configurator restore`, or declare the object new", Escaped(format!("{} {}", holder.kind, holder.key)));
                 continue;
             }
+            let mut conditions = Ok(());
             if !args.dry_run {
+                conditions = end_conditions(client, holder, &found).await;
                 holder.delete_inventory(client).await?;
                 holder.release(client).await?;
             }
             outln!("{verb} {}", Escaped(format!("{} {}", holder.kind, holder.key)));
+            // The command is the last way out of a deletion, so a refused status must not stop it.
+            if let Err(fault) = conditions {
+                outln!("  not removed: the condition Ready, which is now outdated: {}", Escaped(&fault.message));
+            }
             for member in holder.remaining_members(client).await {
                 outln!("  not deleted: {}", Escaped(member));
             }

@@ -9,8 +9,10 @@ spec:
   manages: [{apiVersion: v1, kind: ConfigMap}]
   chain: {phases: [{name: root}]}
   deletion: {sets: Delete}
+  statusConditions: true
   parameters:
     root:
+      status: {note: kept}
       desired:
         entries:
           - name: member
