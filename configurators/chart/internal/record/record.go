@@ -37,6 +37,8 @@ type Record struct {
 	Renewed time.Time `json:"renewed,omitzero"`
 	// Regenerated has the Secrets in which a person has replaced a value.
 	Regenerated []manifest.ID `json:"regenerated,omitempty"`
+	// Replacing has the digests of the texts that the revision replaces in Secrets which the set has yet to take. They are no edits.
+	Replacing []string `json:"replacing,omitempty"`
 	// Adoption is the message of the Event that follows when the set has all its objects.
 	Adoption string `json:"adoption,omitempty"`
 

@@ -36,15 +36,15 @@ const (
 
 func (f facts) course() (course, error) {
 	stored, annotations := f.stored.Record, f.owner.Annotations
-	version, undo := strconv.FormatUint(f.stored.Version, 10), annotations[undoAnnotation]
+	undo := annotations[undoAnnotation]
 	// The host writes the status after the record, so only a restored store lags behind.
 	isCurrent := f.stored.State == record.Intact && stored.Revision >= f.owner.Status.Revision
 	switch {
 	case f.stored.State == record.Newer:
 		return 0, fmt.Errorf("a newer host has written the record %s; upgrade this host", f.owner.recordName())
-	case f.stored.State == record.Damaged && annotations[rebuildAnnotation] != version:
-		return 0, fmt.Errorf("the record %s in the secret store is damaged; restore it, or set the annotation %s=%s to rebuild it from the live objects",
-			f.owner.recordName(), rebuildAnnotation, version)
+	case f.stored.State == record.Damaged && !f.asksForRebuild():
+		return 0, fmt.Errorf("the record %s in the secret store is damaged; restore it, or set the annotation %s=%d to rebuild it from the live objects",
+			f.owner.recordName(), rebuildAnnotation, f.stored.Version)
 	case stored.Configurator != f.configurator && f.owner.isHandledBy(stored.Configurator):
 		return 0, fmt.Errorf("the release belongs to the Configurator %s; to move it, delete that one with `deletion.sets: Orphan`", stored.Configurator)
 	case annotations[suspendAnnotation] == "true":
@@ -75,6 +75,11 @@ func (f facts) hasHelmIntervened() bool {
 		return f.helm.revision > f.stored.Record.Helm.Revision
 	}
 	return f.helm.revision > f.owner.Status.Revision
+}
+
+// asksForRebuild reports whether the annotation gives up this version of the record.
+func (f facts) asksForRebuild() bool {
+	return f.owner.Annotations[rebuildAnnotation] == strconv.FormatUint(f.stored.Version, 10)
 }
 
 func (f facts) acceptsHelm() bool {

@@ -25,7 +25,7 @@ func (r *run) deliver(next record.Record) error {
 	if err != nil {
 		return err
 	}
-	next.Progress = built.Progress
+	next.Progress, next.Replacing = built.Progress, r.replacing(next)
 	wait, err := r.announceAdoption(&next)
 	if err != nil {
 		return err

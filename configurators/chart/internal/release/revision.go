@@ -14,15 +14,29 @@ import (
 )
 
 // nextRecord returns the record that the chart, the values and the cluster call for.
-func (r *run) nextRecord(course course) (record.Record, error) {
-	stored, last := r.stored.Record, r.owner.Status
+func (r *run) nextRecord(course course) (next record.Record, err error) {
 	if course == begin {
 		return r.begin()
 	}
-	var err error
-	if r.edits, err = r.readEdits(stored); err != nil {
-		return stored, err
+	lookedUp, outside, err := r.readEdits(r.stored.Record)
+	if err != nil {
+		return next, err
 	}
+	if len(outside) > 0 && r.asksForRebuild() {
+		next, err = r.begin()
+	} else {
+		r.edits = lookedUp
+		next, err = r.continued(course)
+	}
+	if err != nil {
+		return next, err
+	}
+	return next, r.refuseToOverwrite(outside, next.Objects)
+}
+
+// continued returns the successor of the stored record.
+func (r *run) continued(course course) (record.Record, error) {
+	stored, last := r.stored.Record, r.owner.Status
 	isChanged := r.isChanged()
 	mayBeInstalling := isChanged && stored.Event == set.Install && !last.showsDeployed(stored.Revision)
 	found := present

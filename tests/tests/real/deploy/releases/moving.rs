@@ -3,6 +3,7 @@
 use std::fs;
 
 use anyhow::{Result, ensure};
+use configurator_tests::world::read;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -178,5 +179,38 @@ async fn the_releases_of_other_operators_move_in() -> Result<()> {
     let source = json!({"kind": "ConfigMap", "name": "users", "literal": true});
     scene.apply("flux", &json!({"valuesFrom": [source]}));
     until_message(&scene, "flux", "literal").await?;
+    scene.stop("TERM")
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_returning_configurator_keeps_the_passwords_that_changed_without_it() -> Result<()> {
+    let (mut scene, _chart) = scene(json!([])).await?;
+    let edits = [
+        ("books", json!({"password": "rotated"})),
+        ("films", json!({"url": "db://ann:rotated@db"})),
+    ];
+    for (name, _) in &edits {
+        scene.apply(name, &json!({}));
+        scene.deployed(name, 1).await?;
+    }
+    let manifest = read(&scene.cluster.info.dir.join("app/configurator.yaml"))?;
+    scene.cluster.kubectl("delete -f -", &manifest);
+    for (name, data) in &edits {
+        let patch = json!({"stringData": data});
+        scene.kubectl(&format!("patch secret {name} -p {patch}"));
+    }
+    let data = || scene.kubectl("get secret books films -o jsonpath={.items[*].data}");
+    let before = data();
+
+    scene.cluster.kubectl("apply --server-side -f -", &manifest);
+    scene.deployed("books", 1).await?;
+    let message = until_message(&scene, "films", "films/url was changed").await?;
+    assert_eq!(data(), before);
+    let mut words = message.split([' ', ';']);
+    let rebuild = words.find(|word| word.contains("/rebuild=")).unwrap();
+    scene.kubectl(&format!("annotate app films {rebuild}"));
+    let path = format!("{OWNERS}/films");
+    (scene.until(&path, |owner| condition(owner, "Ready")["status"] == "True")).await?;
+    assert_eq!(data(), before);
     scene.stop("TERM")
 }
