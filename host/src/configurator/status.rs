@@ -119,7 +119,7 @@ impl ObservedState {
             .is_some_and(|(generation, _)| *generation == self.generation);
         self.refusal
             .as_ref()
-            .filter(|_| !runs_newest || self.has_source_code)
+            .filter(|refusal| !runs_newest || self.has_source_code || refusal.is_of_spec())
     }
 }
 
@@ -315,7 +315,10 @@ fn ready<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'a str,
             }
         }
         (Some((generation, _)), Some(refusal)) if *generation == state.generation => {
-            running_earlier_text(refusal.reason)
+            match refusal.is_of_spec() {
+                true => running_earlier_spec(refusal.reason),
+                false => running_earlier_text(refusal.reason),
+            }
         }
         (Some((generation, _)), Some(refusal)) => (
             false,
@@ -347,6 +350,13 @@ fn ready<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'a str,
             _ => (true, "Running", "runs start when objects change".into()),
         },
     }
+}
+
+/// Describes a spec that has changed within its generation, as it does when an earlier CRD drops fields.
+fn running_earlier_spec(reason: &str) -> (bool, &'static str, String) {
+    let message =
+        format!("an earlier spec continues to run, because the stored one cannot: {reason}");
+    (false, "RunningPrevious", message)
 }
 
 fn running_earlier_text(reason: &str) -> (bool, &'static str, String) {

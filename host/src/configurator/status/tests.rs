@@ -164,6 +164,23 @@ fn the_newest_generation_is_ready_reconciling_or_stalled() {
 }
 
 #[test]
+fn a_spec_that_became_invalid_in_the_same_generation_is_not_ready() {
+    let state = ObservedState {
+        refusal: Some(Refusal::new("Invalid", "spec.module is empty".into())),
+        ..running()
+    };
+    check(
+        state,
+        expect![[r#"
+            Failed, Degraded
+            Ready False RunningPrevious: an earlier spec continues to run, because the stored one cannot: Invalid
+            Reconciling False Stalled: 
+            Stalled True Invalid: spec.module is empty
+        "#]],
+    );
+}
+
+#[test]
 fn a_denied_configurator_is_stalled() {
     let denied = Refusal {
         is_denial: true,

@@ -75,6 +75,11 @@ impl Refusal {
         }
     }
 
+    /// Returns whether the spec itself is wrong, whatever module it names.
+    pub(crate) fn is_of_spec(&self) -> bool {
+        self.reason == "Invalid"
+    }
+
     /// Returns whether the refusal lasts until a user changes something. The host still retries if the fix may be outside the Configurator.
     pub(crate) fn is_final(&self) -> bool {
         self.is_denial || !self.may_change
