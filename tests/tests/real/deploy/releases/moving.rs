@@ -194,6 +194,8 @@ async fn a_returning_configurator_keeps_the_passwords_that_changed_without_it() 
         scene.deployed(name, 1).await?;
     }
     let manifest = read(&scene.cluster.info.dir.join("app/configurator.yaml"))?;
+    let orphan = r#"patch -f - --type merge -p {"spec":{"deletion":{"sets":"Orphan"}}}"#;
+    scene.cluster.kubectl(orphan, &manifest);
     scene.cluster.kubectl("delete -f -", &manifest);
     for (name, data) in &edits {
         let patch = json!({"stringData": data});
