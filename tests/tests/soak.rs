@@ -412,15 +412,16 @@ impl Month {
         self.resync().await
     }
 
-    /// Measures the sizes once all work is done. Each object then has three keys: the key that the handler writes, its ledger record, and
-    /// the cause of its HTTP requests. Memory is the minimum of several samples, because the host also works between runs.
+    /// Measures the sizes once all work is done. Each object then has four keys: the key that the handler writes, its ledger record, the
+    /// cause of its HTTP requests, and its last HTTP write. One more key holds the Configurator's last good revision. Memory is the minimum
+    /// of several samples, because the host also works between runs.
     async fn size(&self) -> Result<Size> {
         let size = Cell::new(None);
         self.world
-            .until("three keys for each object", || async {
+            .until("four keys for each object", || async {
                 let found = self.measure()?;
                 size.set(Some(found));
-                Ok(found.keys[1] == 3 * OBJECTS)
+                Ok(found.keys[1] == 4 * OBJECTS + 1)
             })
             .await?;
         let mut size = size.get().context("no size")?;
