@@ -293,8 +293,10 @@ pub(super) fn annotation_keys(annotations: &Value) -> Option<String> {
 
 pub(super) fn ingress_path(rule: &Value) -> Option<String> {
     let path = text(rule, "path");
-    if !matches!(text(rule, "pathType"), "Exact" | "Prefix") {
-        return absolute_path(path).filter(|_| !path.is_empty());
+    match text(rule, "pathType") {
+        "Exact" | "Prefix" => {}
+        "ImplementationSpecific" if !path.is_empty() => return absolute_path(path),
+        _ => return None,
     }
     let inner = ["//", "/./", "/../", "%2f", "%2F"]
         .into_iter()
