@@ -18,7 +18,12 @@ pub fn check(input: &[u8]) {
         );
     }
     if let Ok(text) = str::from_utf8(input) {
-        assert_eq!(Document::parse(text).is_ok(), scanned.is_ok());
+        assert_eq!(Document::parse_opaque(text).is_ok(), scanned.is_ok());
+        // Only `parse` refuses a number beyond the range of `f64`.
+        match Document::parse(text) {
+            Ok(_) => assert!(scanned.is_ok()),
+            Err(_) => assert!(scanned.is_err() || serde_json::from_str::<Value>(text).is_err()),
+        }
     }
     let labels = stored_labels::read(input);
     let Ok((value, duplicates)) = parse(input) else {
