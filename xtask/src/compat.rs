@@ -27,7 +27,7 @@ struct Release {
 }
 
 /// The releases, oldest first.
-const RELEASES: [Release; 3] = [
+const RELEASES: [Release; 4] = [
     Release {
         version: "0.1.0",
         commit: "68d71fbf",
@@ -63,6 +63,12 @@ const RELEASES: [Release; 3] = [
     Release {
         version: "0.3.0",
         commit: "b3062aa4",
+        new_crates: &[],
+        needs_protoc: false,
+    },
+    Release {
+        version: "0.4.0",
+        commit: "1fbe0fd4",
         new_crates: &[],
         needs_protoc: false,
     },

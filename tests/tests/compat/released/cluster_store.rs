@@ -1,4 +1,4 @@
-//! The store in the cluster and the store archive, as 0.2.0 and 0.3.0 wrote them.
+//! The store in the cluster and the store archive, as the releases since 0.2.0 wrote them.
 
 use std::fs;
 use std::sync::{Arc, mpsc};
@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
 use super::data::{Stored, continue_in_folder, continue_work, stop};
-use super::fixture::Fixture;
+use super::fixture::{Fixture, for_each_recent_release};
 
 const NAMESPACE: &str = "configurator";
 pub const STORES: &str = "--config settings/store.toml --data-dir data";
@@ -139,17 +139,18 @@ async fn the_work_continues_after_an_import_of_the_archive() -> Result<()> {
     continue_in_folder(&fixture).await
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn the_work_in_the_cluster_of_b3062aa4_continues() -> Result<()> {
-    let fixture = unpack("b3062aa4")?;
+async fn the_work_without_webhooks_continues(commit: &'static str) -> Result<()> {
+    let fixture = unpack(commit)?;
     let client = serve(&fixture).await?;
     let secrets = KubernetesSecretStore::new(client.clone(), NAMESPACE);
     let stored = async || Stored::read(&records(&fixture, &client)?, &secrets).await;
     continue_work(&fixture, || fixture.program("run").args(STORES), stored).await
 }
+for_each_recent_release!(the_work_without_webhooks_continues);
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_request_without_a_response_is_sent_again_with_its_key_and_body() -> Result<()> {
+async fn a_request_without_a_response_is_sent_again_with_its_key_and_body(
+    commit: &'static str,
+) -> Result<()> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let address = listener.local_addr()?.to_string();
     let (sender, requests) = mpsc::channel();
@@ -159,7 +160,7 @@ async fn a_request_without_a_response_is_sent_again_with_its_key_and_body() -> R
     });
     tokio::spawn(async move { axum::serve(listener, router).await });
 
-    let fixture = unpack("b3062aa4")?;
+    let fixture = unpack(commit)?;
     let client = serve(&fixture).await?;
     let api = objects::api(
         &client,
@@ -187,3 +188,4 @@ async fn a_request_without_a_response_is_sent_again_with_its_key_and_body() -> R
     host.until_printed("✓ reports default/yearly")?;
     stop(host)
 }
+for_each_recent_release!(a_request_without_a_response_is_sent_again_with_its_key_and_body);

@@ -42,10 +42,33 @@ macro_rules! for_each_release {
             fn of_b3062aa4() -> anyhow::Result<()> {
                 check("b3062aa4")
             }
+
+            #[test]
+            fn of_1fbe0fd4() -> anyhow::Result<()> {
+                check("1fbe0fd4")
+            }
         }
     };
 }
 pub(super) use for_each_release;
+
+/// Declares one test for each release since 0.3.0, from an async function that takes the commit.
+macro_rules! for_each_recent_release {
+    ($name:ident) => {
+        mod $name {
+            #[tokio::test(flavor = "multi_thread")]
+            async fn of_b3062aa4() -> anyhow::Result<()> {
+                super::$name("b3062aa4").await
+            }
+
+            #[tokio::test(flavor = "multi_thread")]
+            async fn of_1fbe0fd4() -> anyhow::Result<()> {
+                super::$name("1fbe0fd4").await
+            }
+        }
+    };
+}
+pub(super) use for_each_recent_release;
 
 /// Returns the folder with the frozen files of a commit.
 fn frozen(commit: &str) -> PathBuf {
@@ -139,7 +162,7 @@ pub fn checksums(root: &Path) -> Result<BTreeMap<PathBuf, String>> {
 
 #[test]
 fn the_frozen_files_are_unchanged() -> Result<()> {
-    ["18dd30a", "68d71fbf", "3c31281c", "b3062aa4"]
+    ["18dd30a", "68d71fbf", "3c31281c", "b3062aa4", "1fbe0fd4"]
         .into_iter()
         .try_for_each(check_unchanged)
 }

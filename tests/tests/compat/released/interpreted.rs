@@ -1,4 +1,4 @@
-//! The one-file operators and the chart's release of 0.3.0, with today's interpreters.
+//! The one-file operators and the chart's release of 0.3.0 and 0.4.0, with today's interpreters.
 
 use anyhow::Result;
 use configurator_host::objects;
@@ -10,11 +10,12 @@ use serde_json::{Value, json};
 
 use super::cluster_store::{STORES, serve};
 use super::data::{get, stop};
-use super::fixture::Fixture;
+use super::fixture::{Fixture, for_each_recent_release};
 
-#[tokio::test(flavor = "multi_thread")]
-async fn no_member_is_rewritten_and_a_new_revision_keeps_the_generated_values() -> Result<()> {
-    let fixture = Fixture::of("b3062aa4", &["sources", "operators"])?;
+async fn no_member_is_rewritten_and_a_new_revision_keeps_the_generated_values(
+    commit: &'static str,
+) -> Result<()> {
+    let fixture = Fixture::of(commit, &["sources", "operators"])?;
     let client = serve(&fixture).await?;
     let host = fixture.program("run").args(STORES);
     let host = host.args("--modules projects/chart --modules");
@@ -58,5 +59,42 @@ async fn no_member_is_rewritten_and_a_new_revision_keeps_the_generated_values() 
         get(&client, "Secret", "example").await?["data"],
         secret["data"]
     );
+    stop(host)
+}
+for_each_recent_release!(no_member_is_rewritten_and_a_new_revision_keeps_the_generated_values);
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_stored_revision_runs_and_a_kept_set_returns() -> Result<()> {
+    let fixture = Fixture::of("1fbe0fd4", &["later"])?;
+    let client = serve(&fixture).await?;
+    let written: Value = serde_json::from_str(&fixture.read("written.json")?)?;
+    let [login, settings] = objects::items(&written, "/items") else {
+        panic!("{written}");
+    };
+    // The folder has no module, and the newest text has an error, so only the stored revisions can run.
+    std::fs::create_dir(fixture.path("modules"))?;
+    let kept = guests::workspace().join("tests/compat/1fbe0fd4/additions/kept.yaml");
+    let host = fixture
+        .program("run")
+        .args(STORES)
+        .arg("-f")
+        .arg(kept)
+        .start()?;
+    for run in [
+        "hello-python default",
+        "shops default/books",
+        "kept default/tenant",
+    ] {
+        host.until_printed(&format!("✓ {run}"))?;
+    }
+    for (kind, member) in [("Secret", login), ("ConfigMap", settings)] {
+        let found = get(&client, kind, objects::text(member, "/metadata/name")).await?;
+        assert_eq!(found["data"], member["data"]);
+        assert_eq!(found["metadata"]["uid"], member["metadata"]["uid"]);
+        assert!(
+            found["metadata"]["labels"]["applyset.kubernetes.io/part-of"].is_string(),
+            "{found}"
+        );
+    }
     stop(host)
 }

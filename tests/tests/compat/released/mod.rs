@@ -1,4 +1,4 @@
-//! Opens and runs what a user of release 0.1.0, 0.2.0 or 0.3.0 has.
+//! Opens and runs what a user of a release since 0.1.0 has.
 
 mod cluster_store;
 pub mod data;

@@ -255,7 +255,9 @@ mod every_later_project_builds_with_the_new_sdk {
         }
         let first = if language == "c" { "chain" } else { "set" };
         for template in [first].into_iter().chain(operator) {
-            projects::check("b3062aa4", &format!("{language}-{template}"), script)?;
+            for commit in ["b3062aa4", "1fbe0fd4"] {
+                projects::check(commit, &format!("{language}-{template}"), script)?;
+            }
         }
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! Today's program under the roles that 0.3.0 printed, with the Configurators that they were printed for.
+//! Today's program under the roles that earlier releases printed, with the Configurators that they were printed for.
 
 use std::fs::File;
 
@@ -14,7 +14,16 @@ use super::least_privilege::Account;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_set_a_flow_a_one_file_operator_and_a_chart_need_no_other_rule() -> Result<()> {
-    let (frozen, folder) = (file("tests/compat/b3062aa4"), tempfile::tempdir()?);
+    check_operators("b3062aa4").await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_short_form_needs_no_other_rule() -> Result<()> {
+    check_operators("1fbe0fd4").await
+}
+
+async fn check_operators(commit: &str) -> Result<()> {
+    let (frozen, folder) = (file("tests/compat").join(commit), tempfile::tempdir()?);
     let sources = File::open(frozen.join("sources.tar.gz"))?;
     tar::Archive::new(GzDecoder::new(sources)).unpack(&folder)?;
     let chart = folder.path().join("projects/chart");
