@@ -9,6 +9,24 @@ from .wire import Level
 if TYPE_CHECKING:
     import logging
 
+_RECORD_SIZE = 4096
+"""The number of bytes at which the host cuts a record."""
+
+
+def _records(text: str) -> list[str]:
+    """Returns the text as one record, so that the host sees a secret whole. Only a text that the host would cut is split, between lines."""
+    records: list[str] = []
+    room = 0
+    for line in text.split("\n"):
+        size = len(line.encode(errors="replace")) + 1
+        if size <= room:
+            records[-1] += "\n" + line
+            room -= size
+        else:
+            records.append(line)
+            room = _RECORD_SIZE - size
+    return records
+
 
 class _Lines:
     """Stands in for a standard stream."""
@@ -20,9 +38,12 @@ class _Lines:
     def write(self, text: str) -> int:
         if not _is_open:
             return self.original.write(text)
-        *lines, self.rest = (self.rest + text).split("\n")
-        for line in lines:
-            log.line(self.level, line)
+        self.rest += text
+        # `print` writes its line break separately, so a break inside a text does not end the record.
+        if text.endswith("\n"):
+            whole, self.rest = self.rest[:-1], ""
+            for record in _records(whole):
+                log.line(self.level, record)
         return len(text)
 
     def writelines(self, lines: list[str]) -> None:

@@ -2,7 +2,7 @@
 //! that secret is a large blob.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
+use std::ops::{Deref, Range};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -157,11 +157,14 @@ impl Placeholders {
 
     fn add_replacements(
         &mut self,
-        secret: impl IntoIterator<Item = String>,
-        placeholder: impl IntoIterator<Item = String>,
+        secret: impl IntoIterator<Item: Deref<Target = str>>,
+        placeholder: impl IntoIterator<Item: Deref<Target = str>>,
     ) {
         for (secret, placeholder) in secret.into_iter().zip(placeholder) {
-            self.pairs.entry(secret).or_insert(placeholder);
+            if !self.pairs.contains_key(&*secret) {
+                self.pairs
+                    .insert(secret.to_string(), placeholder.to_string());
+            }
         }
     }
 

@@ -46,7 +46,7 @@ mod stored_labels;
 mod wire;
 
 // The included files import the following names from the host's module `redaction`.
-use crate::encodings::{base64_encodings, encodings, is_encoded};
+use crate::encodings::{base64_encodings, is_encoded};
 use crate::finder::Finder;
 
 const REDACTED: &str = "[redacted]";

@@ -1,7 +1,8 @@
 //! The forms in which a secret can appear in a text.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
+use std::rc::Rc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
@@ -9,31 +10,81 @@ use serde_json::Value;
 
 use super::MIN_LENGTH;
 
-/// Returns the encodings of a text of at least [`MIN_LENGTH`] bytes: verbatim, escaped once or twice, and in base64.
+const LINE_ENDS: [char; 2] = ['\n', '\r'];
+
+/// Returns the encodings of a text of at least [`MIN_LENGTH`] bytes: its [`escapes`], and base64.
 /// Every text yields the same number of encodings, in the same order.
-pub(crate) fn encodings(text: &str) -> Vec<String> {
-    let (plain, html) = (json(text), go_json(text));
-    // Python escapes all non-ASCII characters.
-    let ascii = escaped(&plain, |character| !character.is_ascii());
-    // The host quotes names in this way.
-    let debug = unquoted(&format!("{text:?}"));
-    // An API server quotes a rejected object, whose strings may hold JSON.
-    let rejected = go_quoted(&go_json(&plain));
-    let once = [plain, ascii, html, go_quoted(text)];
-    let mut encodings = vec![text.to_owned()];
-    encodings.extend_from_slice(&once);
-    encodings.push(debug);
-    // Most texts have few distinct forms.
+pub(crate) fn encodings(text: &str) -> Vec<Rc<str>> {
+    let encoded = base64_encodings(text.as_bytes()).into_iter().map(Rc::from);
+    escapes(text).into_iter().chain(encoded).collect()
+}
+
+/// Returns a text verbatim, and escaped once or twice. Most texts have few distinct forms, which share their memory.
+pub(super) fn escapes(text: &str) -> Vec<Rc<str>> {
+    let mut distinct = BTreeSet::<Rc<str>>::new();
+    let mut shared = |form: String| {
+        let known = distinct.get(form.as_str()).cloned();
+        let form = known.unwrap_or_else(|| form.into());
+        distinct.insert(form.clone());
+        form
+    };
+    let plain = json(text);
+    let [python, python_apostrophes] = python_quoted(text, is_printable);
+    let [bytes, bytes_apostrophes] =
+        python_quoted(&String::from_iter(text.bytes().map(char::from)), |_| false);
+    let [ascii, ascii_apostrophes] = python_quoted(text, |_| false);
+    let once = [
+        // Python's JSON escapes all non-ASCII characters.
+        escaped(&plain, |character| !character.is_ascii()),
+        plain.clone(),
+        go_json(text),
+        go_quoted(text),
+        python,
+        python_apostrophes,
+        bytes,
+        bytes_apostrophes,
+    ]
+    .map(&mut shared);
+    let others = [
+        text.to_owned(),
+        // The host quotes names in this way.
+        unquoted(&format!("{text:?}")),
+        // An API server quotes a rejected object, whose strings may hold JSON.
+        go_quoted(&go_json(&plain)),
+        ascii,
+        ascii_apostrophes,
+    ];
+    let mut forms = Vec::from(others.map(&mut shared));
+    forms.extend_from_slice(&once);
     let mut twice = BTreeMap::new();
     for inner in &once {
-        let forms = twice
-            .entry(inner)
-            .or_insert_with(|| [json(inner), go_json(inner), go_quoted(inner)]);
-        encodings.extend_from_slice(forms.as_slice());
+        let outer = twice.entry(inner).or_insert_with(|| {
+            let [python, python_apostrophes] = python_quoted(inner, is_printable);
+            [
+                json(inner),
+                go_json(inner),
+                go_quoted(inner),
+                python,
+                python_apostrophes,
+            ]
+            .map(&mut shared)
+        });
+        forms.extend_from_slice(outer.as_slice());
     }
-    encodings.push(rejected);
-    encodings.extend(base64_encodings(text.as_bytes()));
-    encodings
+    forms
+}
+
+/// Returns the lines of a text that has several, without their indentation. A short line, such as `}`, is no secret.
+pub(super) fn lines_of(text: &str) -> impl Iterator<Item = &str> {
+    let lines = has_lines(text)
+        .then(|| text.split(LINE_ENDS))
+        .into_iter()
+        .flatten();
+    lines.map(trimmed).filter(|line| line.len() >= MIN_LENGTH)
+}
+
+pub(super) fn has_lines(text: &str) -> bool {
+    trimmed(text).contains(LINE_ENDS)
 }
 
 /// Returns whether a text has only the characters of base64 and a few separators. No format escapes them.
@@ -67,12 +118,31 @@ fn go_json(text: &str) -> String {
     })
 }
 
+/// Returns whether Go and Python show a non-ASCII character as it is. After the first character of a text, Rust agrees with them.
+fn is_printable(character: char) -> bool {
+    character.is_alphanumeric() || format!(" {character}").escape_debug().count() == 2
+}
+
+/// Escapes a text like Python's `repr`. That escapes apostrophes depending on the text around the secret, so both forms are returned.
+fn python_quoted(text: &str, is_shown: fn(char) -> bool) -> [String; 2] {
+    let mut quoted = String::with_capacity(text.len());
+    for character in text.chars() {
+        let code = u32::from(character);
+        let _ = match character {
+            '\\' | '\n' | '\r' | '\t' => write!(quoted, "{}", character.escape_default()),
+            ' '..='~' => quoted.write_char(character),
+            _ if !character.is_ascii() && is_shown(character) => quoted.write_char(character),
+            _ if code <= 0xff => write!(quoted, "\\x{code:02x}"),
+            _ if code <= 0xffff => write!(quoted, "\\u{code:04x}"),
+            _ => write!(quoted, "\\U{code:08x}"),
+        };
+    }
+    let with_apostrophes = quoted.replace('\'', r"\'");
+    [quoted, with_apostrophes]
+}
+
 /// Escapes a text like Go's `%q`.
 fn go_quoted(text: &str) -> String {
-    // After the first character of a text, Rust and Go agree on what is printable.
-    let is_printable = |character: char| {
-        character.is_alphanumeric() || format!(" {character}").escape_debug().count() == 2
-    };
     let mut quoted = String::with_capacity(text.len());
     for character in text.chars() {
         let code = u32::from(character);

@@ -8,12 +8,15 @@ use std::sync::OnceLock;
 use configurator_background::pause::pause_if_due;
 use serde_json::Value;
 
-use super::{Finder, REDACTED, base64_encodings, encodings, is_encoded};
+use super::encodings::escapes;
+use super::{Finder, REDACTED, base64_encodings, is_encoded};
 
 /// The mark that the host leaves where it cuts off the end of a text.
 pub(super) const CUT: char = '…';
 /// The mark of a guest's log whose start is cut off.
 const CUT_START: &str = "\n…";
+/// The length in bytes below which a text is searched with only this much of each secret. Most runs show no longer text.
+pub(super) const SHORT_TEXT: usize = 1 << 10;
 /// The number of bytes that identify a secret whose end is cut off.
 pub(super) const HEAD: usize = 8;
 
@@ -28,7 +31,12 @@ pub(super) struct Matcher {
 }
 
 impl Matcher {
-    pub(super) fn new<'a>(words: BTreeSet<String>, secrets: impl Iterator<Item = &'a str>) -> Self {
+    /// Creates a matcher for words, for secrets that match anywhere, and for the lines of secrets. A line with the flag is like a word.
+    pub(super) fn new<'a>(
+        mut words: BTreeSet<String>,
+        secrets: impl Iterator<Item = &'a str>,
+        lines: impl Iterator<Item = (&'a str, bool)>,
+    ) -> Self {
         let mut needles = BTreeSet::new();
         for word in &words {
             pause_if_due();
@@ -36,13 +44,13 @@ impl Matcher {
         }
         for secret in secrets {
             pause_if_due();
-            if is_encoded(secret) {
-                // Spare the twenty equal copies of a large secret, such as the record of a chart's release.
-                needles.insert(secret.to_owned());
-                needles.extend(base64_encodings(secret.as_bytes()));
-            } else {
-                needles.extend(encodings(secret));
-            }
+            needles.extend(distinct_escapes(secret));
+            needles.extend(base64_encodings(secret.as_bytes()));
+        }
+        for (line, is_plain) in lines {
+            pause_if_due();
+            let known = if is_plain { &mut words } else { &mut needles };
+            known.extend(distinct_escapes(line));
         }
         Self {
             longest: needles.iter().map(String::len).max().unwrap_or_default(),
@@ -92,6 +100,14 @@ impl Matcher {
             {
                 join(&mut ranges, start..cut);
             }
+        }
+        // Less than a head cannot be recognized, so a text that was too long also loses the bytes before its end.
+        if let Some(cut) = text
+            .strip_suffix(CUT)
+            .map(str::len)
+            .filter(|cut| *cut >= SHORT_TEXT)
+        {
+            join(&mut ranges, text.floor_char_boundary(cut - (HEAD - 1))..cut);
         }
         let starts = text.match_indices(CUT_START);
         ranges.extend(
@@ -185,6 +201,18 @@ impl Filter<'_> {
         });
         ranges
     }
+}
+
+fn distinct_escapes(text: &str) -> Vec<String> {
+    // No format escapes an encoded text, which may be as large as the record of a chart's release.
+    if is_encoded(text) {
+        return vec![text.to_owned()];
+    }
+    Vec::from_iter(
+        BTreeSet::from_iter(escapes(text))
+            .iter()
+            .map(ToString::to_string),
+    )
 }
 
 /// Returns whether a range is no part of a longer word, or of a name such as `postgres-0`.

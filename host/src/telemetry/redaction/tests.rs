@@ -140,6 +140,52 @@ fn a_secret_is_redacted_after_two_escapes_and_without_its_byte_order_mark() {
 }
 
 #[test]
+fn each_form_of_pythons_repr_is_redacted() {
+    let redactor = knowing(json!(["a\\b\"c'dé\u{a0}\u{7}😀", "it's\\né"]));
+    // Python has printed these.
+    for text in [
+        r#"a\\b"c\'dé\xa0\x07😀"#,
+        r#"a\\b"c\'d\xc3\xa9\xc2\xa0\x07\xf0\x9f\x98\x80"#,
+        r#"a\\b"c\'d\xe9\xa0\x07\U0001f600"#,
+        r#"a\\\\b"c\\\'dé\\xa0\\x07😀"#,
+        r#"a\\\\b\\"c\'d\\u00e9\\u00a0\\u0007\\ud83d\\ude00"#,
+        r"it's\\né",
+    ] {
+        assert_eq!(redactor.redact(text), REDACTED);
+    }
+}
+
+#[test]
+fn messages_hide_each_line_of_a_secret_except_the_short_ones() {
+    let redactor = knowing(json!(
+        "kind: Config\r\nusers: {\r\n  pin: \"swordfish\"\n  Wk29sLq0Zx7\n}\n"
+    ));
+    for (text, expected) in [
+        ("3: pin: \"swordfish\"", "3: [redacted]"),
+        (r#"["  pin: \"swordfish\""]"#, r#"["  [redacted]"]"#),
+        ("-Wk29sLq0Zx7", "-[redacted]"),
+        ("} kind: ConfigMap", "} kind: ConfigMap"),
+    ] {
+        assert_eq!(redactor.redact(text), expected);
+    }
+    assert_eq!(
+        redactor.text(Reach::Statuses, "kind: Config", ""),
+        "kind: Config"
+    );
+}
+
+#[test]
+fn no_start_of_a_secret_remains_at_the_end_of_a_text_that_was_too_long() {
+    let redactor = knowing(json!("hunter22"));
+    let filler = ".".repeat(SHORT_TEXT);
+    assert_eq!(
+        redactor.redact(&format!("{filler}hunter2…")),
+        format!("{filler}[redacted]…")
+    );
+    assert_eq!(redactor.redact("waiting…"), "waiting…");
+}
+
+#[test]
 fn only_a_presumed_word_spares_longer_words_and_names() {
     let mut redactor = Redactor::default();
     redactor.learn_from(&[Source::Header("postgres".into())]);
