@@ -18,6 +18,18 @@ const DEFAULT_LIMIT: usize = 256 << 10;
 /// The maximum of `limitBytes`.
 const MAX_LIMIT: usize = 4 << 20;
 
+/// The starts of the errors that a kubelet writes into its response after it has sent the status 200.
+const KUBELET_ERRORS: [&str; 8] = [
+    "unable to retrieve container logs for ",
+    "failed to try resolving symlinks in path \"",
+    "failed to open log file \"",
+    "failed to read log file \"",
+    "failed to tail ",
+    "failed to seek ",
+    "failed to get parse function: ",
+    "failed to create fsnotify watcher: ",
+];
+
 /// The body of a request for a log.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "camelCase", default, deny_unknown_fields)]
@@ -82,6 +94,19 @@ impl LogOptions {
                 path::append_query(url, &[(name, &value)]);
             }
         }
+    }
+
+    /// Returns the start of the error with which a kubelet has ended a response.
+    ///
+    /// Unlike a line of a log, such an error has no line break. A line that the kubelet has cut at the limit has none either.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn kubelet_error(&self, log: &[u8]) -> Option<&'static str> {
+        let last = log.rsplit(|byte| *byte == b'\n').next()?;
+        let mut errors = KUBELET_ERRORS.into_iter();
+        errors
+            .find(|start| last.starts_with(start.as_bytes()))
+            .filter(|_| log.len() != self.needed_bytes())
     }
 
     /// Returns the result for the lines that the server has selected. Cuts them at the limit, between characters, and replaces invalid

@@ -2,6 +2,8 @@
 //!
 //! The API server passes the request on to a kubelet. A failure behind it concerns one Pod, and must not count as an outage of the API.
 
+use std::fmt::Display;
+
 use configurator_cluster::faults::{StatusBody, classify};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::kubernetes_call::{KubernetesCall, LogOptions};
@@ -19,6 +21,8 @@ use crate::Scope;
 
 /// The number of bytes after which the sink stops reading an error response.
 const MAX_ERROR_SIZE: usize = 64 << 10;
+/// The number of bytes that suffice to recognize the error of a kubelet.
+const MAX_KUBELET_ERROR: usize = 64;
 
 impl Sender<'_> {
     pub(super) async fn log(
@@ -49,7 +53,8 @@ impl Sender<'_> {
         let (parts, mut body) = self.sink.open(&description, outgoing).await?.into_parts();
         self.warnings.receive(&description, &parts.headers, true);
         let needed = match parts.status {
-            StatusCode::OK => options.needed_bytes(),
+            // The error of a kubelet ignores the limit.
+            StatusCode::OK => options.needed_bytes() + MAX_KUBELET_ERROR,
             _ => MAX_ERROR_SIZE,
         };
         let mut chunks = Chunks::default();
@@ -69,8 +74,16 @@ impl Sender<'_> {
             return Err(refusal(call, &parts, &status_body));
         }
         let options = options.clone();
-        let respond =
-            move |log: Chunks| options.respond(&Vec::from_iter(log.into_parts()).concat());
+        let respond = move |log: Chunks| {
+            let log = Vec::from_iter(log.into_parts()).concat();
+            match options.kubelet_error(&log) {
+                Some(error) => Err(unreadable(
+                    &description,
+                    &format!("the kubelet sent an error instead of the log: {error}…"),
+                )),
+                None => options.respond(&log),
+            }
+        };
         self.sink.read(call, chunks, self.owner, respond).await
     }
 }
@@ -103,7 +116,7 @@ fn refusal(call: &KubernetesCall, parts: &Parts, body: &StatusBody) -> Fault {
 }
 
 /// Returns a fault that the host retries, and that parks no run.
-pub(super) fn unreadable(call: &KubernetesCall, reason: &str) -> Fault {
+pub(super) fn unreadable(call: &impl Display, reason: &str) -> Fault {
     let message = format!("{call}: {reason}; check the container and the Pod's Node");
     Fault::new(FaultKind::ResourceMutation, message)
 }

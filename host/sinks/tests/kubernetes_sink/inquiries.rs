@@ -58,6 +58,27 @@ async fn a_faulty_kubelet_is_not_an_outage_of_the_api() {
     "#]]).await;
 }
 
+#[tokio::test(start_paused = true)]
+async fn the_error_of_a_kubelet_is_no_log() {
+    let api = MockApi::new(|request| {
+        let body = match request.uri().path().rsplit('/').nth(1).unwrap() {
+            "removed" => "unable to retrieve container logs for containerd://1f",
+            "rotated" => "one\nfailed to open log file \"/var/log/pods/0.log\": no such file",
+            "quoting" => "failed to seek 1\n",
+            _ => "failed to seek the cl",
+        };
+        Response::new(full_body(body.to_owned()))
+    });
+    let requests = ["removed", "rotated", "quoting", "cut"]
+        .map(|pod| log(pod).body(json!({"limitBytes": 20})));
+    api.cluster.check(requests, expect![[r#"
+        ResourceMutation: get pods/log default/removed: the kubelet sent an error instead of the log: unable to retrieve container logs for …; check the container and the Pod's Node
+        ResourceMutation: get pods/log default/rotated: the kubelet sent an error instead of the log: failed to open log file "…; check the container and the Pod's Node
+        {"log":"failed to seek 1\n","truncated":false}
+        {"log":"failed to seek the c","truncated":true}
+    "#]]).await;
+}
+
 #[tokio::test]
 async fn the_embedded_api_invents_no_log_and_no_approval() {
     let cluster = Cluster::new().await;
