@@ -22,6 +22,7 @@ mod registered;
 mod registrar;
 pub(crate) mod registration;
 pub(crate) mod registry;
+mod restoration;
 mod reviews;
 mod route;
 pub(crate) mod scale;

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use configurator_core::time::Timestamp;
 use futures::{FutureExt as _, StreamExt as _};
 use k8s_openapi::api::admissionregistration::v1::{
     MutatingWebhookConfiguration, ValidatingWebhookConfiguration,
@@ -11,15 +10,16 @@ use k8s_openapi::api::admissionregistration::v1::{
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::Client;
-use kube::api::{Api, ApiResource, DynamicObject, ObjectMeta, PostParams};
+use kube::api::{Api, ApiResource, DynamicObject, PostParams};
 use tokio::sync::watch;
 use tower::BoxError;
 
 use super::certificate::{self, Certificate};
 use super::conversions::{self, Conversions};
 use super::handlers::Hook;
-use super::registration::{Registration, descriptive_metadata};
+use super::registration::Registration;
 use super::registry::{Entries, Registry};
+use super::restoration::{LastSeen, Restoration};
 use super::route::Route;
 use super::trust::Flaw;
 use super::{WebhookOptions, configuration};
@@ -36,9 +36,6 @@ pub(super) const RETRY_DELAY: Duration = Duration::from_secs(5);
 const DEBOUNCE: Duration = Duration::from_millis(200);
 /// The time that API servers get to notice a changed CustomResourceDefinition. They do not report when they have.
 const PROPAGATION_DELAY: Duration = Duration::from_secs(1);
-/// The time for which a deleted configuration stays deleted. An uninstall may delete it just before the hosts and their roles, and a
-/// restored one would then refuse writes forever.
-const RESTORE_DELAY: Duration = Duration::from_secs(5);
 
 pub(super) struct Registrar {
     pub(super) options: WebhookOptions,
@@ -47,13 +44,6 @@ pub(super) struct Registrar {
     pub(super) registration: watch::Sender<Registration>,
     pub(super) client: Client,
     pub(super) clock: SharedClock,
-}
-
-/// The last known state of a webhook configuration.
-#[derive(Default)]
-struct LastSeen {
-    metadata: Option<ObjectMeta>,
-    deleted_at: Option<Timestamp>,
 }
 
 impl Registrar {
@@ -96,14 +86,16 @@ impl Registrar {
         let mut entries = self.registry.0.subscribe();
         let mut shard_changes = shards.as_ref().map(|shards| shards.changes());
         let mut conversions = Conversions::new(publisher, seed);
-        let mut last_seen = <[LastSeen; 2]>::default();
+        let mut restoration = Restoration::default();
         loop {
             // Replicas load a change at different times, so only one of them writes the configurations.
             let is_writer = entries.borrow_and_update().is_listed
                 && shards
                     .as_ref()
                     .is_none_or(|shards| shards.holds_shard_of("webhooks"));
-            let pass = self.sync(is_writer, &mut last_seen, &mut conversions).await;
+            let pass = self
+                .sync(is_writer, &mut restoration, &mut conversions)
+                .await;
             let delay = pass
                 .errors()
                 .next()
@@ -145,21 +137,22 @@ impl Registrar {
     async fn sync(
         &self,
         is_writer: bool,
-        last_seen: &mut [LastSeen; 2],
+        restoration: &mut Restoration,
         conversions: &mut Conversions,
     ) -> Registration {
         let entries = self.registry.0.borrow().entries.clone();
         let mut pass = Registration::new(&entries, &self.registration.borrow());
-        self.check_certificate(&mut pass).await;
+        self.check_certificate(&mut restoration.secret, &mut pass)
+            .await;
         let Some(bundle) = self.certificate.bundle().now_or_never() else {
             return pass;
         };
         conversions
             .sync(self, &bundle, &entries, is_writer, &mut pass)
             .await;
-        for (hook, last_seen) in [Hook::Default, Hook::Validate].into_iter().zip(last_seen) {
+        for hook in [Hook::Default, Hook::Validate] {
             let synced = self
-                .sync_admission(hook, &bundle, &entries, is_writer, last_seen, &mut pass)
+                .sync_admission(hook, &bundle, &entries, is_writer, restoration, &mut pass)
                 .await;
             pass.failures.extend(synced.err());
         }
@@ -167,17 +160,20 @@ impl Registrar {
         pass
     }
 
-    async fn check_certificate(&self, pass: &mut Registration) {
+    async fn check_certificate(&self, last_seen: &mut LastSeen, pass: &mut Registration) {
         let (name, server_name) = (self.secret_name(), self.options.server_name());
         let presented = self.certificate.recheck(&server_name, self.clock.now());
-        let flaw = self.sync_certificate().await.unwrap_or_else(|error| {
-            pass.failures
-                .push(match error.downcast_ref::<MissingSecret>() {
-                    Some(missing) => missing.to_string(),
-                    None => describe("Secret", &name, &*error),
-                });
-            presented
-        });
+        let flaw = self
+            .sync_certificate(last_seen)
+            .await
+            .unwrap_or_else(|error| {
+                pass.failures
+                    .push(match error.downcast_ref::<MissingSecret>() {
+                        Some(missing) => missing.to_string(),
+                        None => describe("Secret", &name, &*error),
+                    });
+                presented
+            });
         pass.invalid_certificate = flaw.map(|flaw| {
             format!(
                 "the certificate for webhooks in the Secret {}/{name} is invalid: {flaw}; issue one for {server_name}, and put its CA into ca.crt",
@@ -194,7 +190,7 @@ impl Registrar {
             .unwrap_or_else(|| self.options.service())
     }
 
-    async fn sync_certificate(&self) -> Result<Option<Flaw>, BoxError> {
+    async fn sync_certificate(&self, last_seen: &mut LastSeen) -> Result<Option<Flaw>, BoxError> {
         let load = |data: &_| {
             self.certificate
                 .load(data, &self.options.server_name(), self.clock.now())
@@ -206,7 +202,18 @@ impl Registrar {
         if self.options.certificate_secret.is_some() {
             return Ok(load(&api.get(&name).await?.data.unwrap_or_default()));
         }
-        let mut secret = api.get_opt(&name).await?.unwrap_or_default();
+        let missing = |reason: String| MissingSecret {
+            namespace: self.options.namespace.clone(),
+            name: name.clone(),
+            reason,
+        };
+        let found = api.get_opt(&name).await?;
+        let exists = found.is_some();
+        let mut secret = found.unwrap_or_default();
+        last_seen.observe(exists, &mut secret.metadata, self.clock.now());
+        if last_seen.may_be_uninstalled(self.clock.now()) {
+            return Err(missing("the host waits a minute before it tries to create it, so that it does not undo an uninstall".to_owned()).into());
+        }
         let data = secret.data.take().unwrap_or_default();
         // A failed rotation must not prevent the use of the current certificate.
         let loaded = load(&data);
@@ -216,17 +223,12 @@ impl Registrar {
             return Ok(loaded);
         };
         secret.data = Some(rotated);
-        let written = match secret.metadata.name.replace(name.clone()) {
-            Some(_) => api.replace(&name, &PostParams::default(), &secret).await,
-            None => match api.create(&PostParams::default(), &secret).await {
+        secret.metadata.name = Some(name.clone());
+        let written = match exists {
+            true => api.replace(&name, &PostParams::default(), &secret).await,
+            false => match api.create(&PostParams::default(), &secret).await {
                 Err(kube::Error::Api(status)) if status.code == 403 => {
-                    let (namespace, refusal) = (self.options.namespace.clone(), status.message);
-                    return Err(MissingSecret {
-                        namespace,
-                        name,
-                        refusal,
-                    }
-                    .into());
+                    return Err(missing(status.message).into());
                 }
                 created => created,
             },
@@ -245,7 +247,7 @@ impl Registrar {
         bundle: &str,
         entries: &Entries,
         is_writer: bool,
-        last_seen: &mut LastSeen,
+        restoration: &mut Restoration,
         pass: &mut Registration,
     ) -> Result<(), String> {
         let (api, resource, name) = (self.api(hook), kind_of(hook), &self.options.name);
@@ -256,15 +258,9 @@ impl Registrar {
             .map_err(|error| describe(kind, name, &error))?;
         let exists = found.is_some();
         let mut object = found.unwrap_or_else(|| DynamicObject::new(name, &resource));
-        if exists {
-            *last_seen = LastSeen {
-                metadata: Some(descriptive_metadata(&object)),
-                deleted_at: None,
-            };
-        } else if let Some(metadata) = &last_seen.metadata {
-            object.metadata = metadata.clone();
-            last_seen.deleted_at.get_or_insert(now);
-        }
+        restoration
+            .configuration(hook)
+            .observe(exists, &mut object.metadata, now);
         let current = objects::items(&object.data, "/webhooks");
         pass.observe(hook, current);
         // The writer may have loaded the module, or seen a denial.
@@ -279,13 +275,12 @@ impl Registrar {
             current,
             &mut pass.kept,
         );
-        if !webhooks.is_empty()
-            && last_seen
-                .deleted_at
-                .is_some_and(|at| now.since(at) < RESTORE_DELAY)
+        if let Some(when) = restoration
+            .delay_of(hook, now)
+            .filter(|_| !webhooks.is_empty())
         {
             return Err(format!(
-                "the {kind} {name} was deleted, so writes pass unchecked; the host restores it in a few seconds"
+                "the {kind} {name} was deleted, so writes pass unchecked; the host restores it {when}"
             ));
         }
         // Another replica than the writer may report the status. It learns of the writer's error from a dry run.
@@ -340,12 +335,12 @@ pub(super) fn kind_of(hook: Hook) -> ApiResource {
 /// The printed roles do not let the host create its Secret, because RBAC cannot limit `create` to a name.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "the Secret for webhooks is missing; create it empty with `kubectl -n {namespace} create secret generic {name}`, and the host fills it: {refusal}"
+    "the Secret for webhooks is missing; create it empty with `kubectl -n {namespace} create secret generic {name}`, and the host fills it: {reason}"
 )]
 struct MissingSecret {
     namespace: String,
     name: String,
-    refusal: String,
+    reason: String,
 }
 
 fn describe(kind: &str, name: &str, error: &(dyn std::error::Error + 'static)) -> String {

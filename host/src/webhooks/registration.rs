@@ -6,12 +6,13 @@ use std::time::Duration;
 use configurator_core::field_manager;
 use configurator_core::time::Timestamp;
 use kube::ResourceExt as _;
-use kube::api::{Api, DynamicObject, ObjectMeta, PatchParams, PostParams};
+use kube::api::{Api, DynamicObject, PatchParams, PostParams};
 use serde_json::{Value, json};
 
 use super::configuration::{scale_webhook_name, webhook_name};
 use super::handlers::Hook;
 use super::registry::Entries;
+use super::restoration::descriptive_metadata;
 use super::route::Route;
 use crate::objects::{self, items};
 use crate::resource;
@@ -275,7 +276,7 @@ async fn replace(
         None => match api.create(&params, &object).await {
             // A rule with `resourceNames` allows a creation only through an apply.
             Err(kube::Error::Api(status)) if status.code == 403 => {
-                object.metadata = descriptive_metadata(&object);
+                object.metadata = descriptive_metadata(&object.metadata);
                 let params = PatchParams {
                     dry_run,
                     ..PatchParams::apply(field_manager::HOST)
@@ -287,22 +288,6 @@ async fn replace(
         },
     };
     Ok(())
-}
-
-/// Returns the metadata with which the host restores a configuration. Helm and Argo CD recognize their objects by it.
-pub(super) fn descriptive_metadata(configuration: &DynamicObject) -> ObjectMeta {
-    let ObjectMeta {
-        name,
-        labels,
-        annotations,
-        ..
-    } = configuration.metadata.clone();
-    ObjectMeta {
-        name,
-        labels,
-        annotations,
-        ..ObjectMeta::default()
-    }
 }
 
 #[cfg(test)]

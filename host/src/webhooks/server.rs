@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::header::CONTENT_TYPE;
+use http::header::{CONNECTION, CONTENT_TYPE};
 use http::{HeaderValue, Method, Request, Response, StatusCode};
 use http_body_util::{BodyExt as _, Full, LengthLimitError, Limited};
 use hyper::body::{Body as _, Incoming};
@@ -40,6 +40,9 @@ const UNKNOWN_TIMEOUT: Duration = Duration::from_secs(3);
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout for idle connections. It exceeds the API server's, so that the host does not close a connection that is about to be used.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(120);
+/// The time for which a stopping host keeps its connections. A client cannot notice in time that an idle connection closes, and an API
+/// server does not repeat a review. The host therefore first ends each connection that is in use with its next response.
+const LINGER: Duration = Duration::from_secs(1);
 
 /// The state that all reviews share.
 #[derive(Clone)]
@@ -101,18 +104,19 @@ async fn serve(
     let Ok(Ok(stream)) = timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await else {
         return tracing::debug!("a TLS handshake for webhooks failed");
     };
-    let service = service_fn(move |request| respond(reviewer.clone(), request));
+    let service = service_fn(|request| respond(reviewer.clone(), request, drain.clone()));
     let mut builder = http1::Builder::new();
     builder
         .max_buf_size(MAX_BUFFER_BYTES)
         .timer(TokioTimer::new())
         .header_read_timeout(IDLE_TIMEOUT);
     let mut connection = pin!(builder.serve_connection(TokioIo::new(stream), service));
-    if drain
+    let has_ended = drain
         .run_until_cancelled(connection.as_mut())
         .await
-        .is_none()
-    {
+        .is_some()
+        || timeout(LINGER, connection.as_mut()).await.is_ok();
+    if !has_ended {
         connection.as_mut().graceful_shutdown();
         let _ = connection.await;
     }
@@ -121,6 +125,7 @@ async fn serve(
 async fn respond(
     reviewer: Reviewer,
     request: Request<Incoming>,
+    drain: CancellationToken,
 ) -> Result<Response<Full<Bytes>>, Infallible> {
     // An API server with a shorter timeout closes the connection, which cancels the review.
     let (status, media_type, body) = match timeout(MAX_TIMEOUT, review(&reviewer, request)).await {
@@ -134,9 +139,11 @@ async fn respond(
     };
     let mut response = Response::new(Full::from(body));
     *response.status_mut() = status;
-    response
-        .headers_mut()
-        .insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
+    let headers = response.headers_mut();
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
+    if drain.is_cancelled() {
+        headers.insert(CONNECTION, HeaderValue::from_static("close"));
+    }
     Ok(response)
 }
 

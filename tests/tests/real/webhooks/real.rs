@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use configurator_core::layers::Write;
@@ -148,7 +149,21 @@ async fn the_api_server_calls_the_handlers() -> Result<()> {
     )
     .await?;
     until_status(client, &configurator, "WebhookFailing").await?;
+    // The host must announce the end of a connection that is in use. The client cannot open another one by then.
+    post().body("{").send().await?.text().await?;
     host.signal("TERM")?;
+    loop {
+        let response = post().body("{").send().await?;
+        if response
+            .headers()
+            .get("connection")
+            .is_some_and(|value| value == "close")
+        {
+            break;
+        }
+        response.text().await?;
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
     ensure!(host.wait_for_exit()?.success(), "{}", host.stderr());
     check_finalizers(client, "connection refused").await?;
 
