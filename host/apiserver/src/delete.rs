@@ -9,6 +9,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::call::{Call, VerbResponse};
+use crate::grace;
 use crate::json_body::Purpose;
 use crate::object::{self, FOREGROUND, LiveObject, ORPHAN, timestamp};
 use crate::output::ListMeta;
@@ -88,6 +89,7 @@ const JOB_WARNING: &str = "child pods are preserved by default when jobs are del
 pub(crate) struct Deletion {
     preconditions: Preconditions,
     propagation: Propagation,
+    grace_seconds: Option<i64>,
     pub(crate) dry_run: bool,
 }
 
@@ -127,8 +129,6 @@ impl Deletion {
             grace_period_seconds,
             ..
         } = &call.query;
-        // Ignore the grace period, because no Pod actually runs.
-        let _ = grace_period_seconds;
         if let Some(other) = options.dry_run.iter().find(|value| *value != "All") {
             let error =
                 configurator_schema::FieldError::not_supported("dryRun", &json!([other]), ["All"]);
@@ -182,6 +182,7 @@ impl Deletion {
         Ok(Self {
             preconditions: options.preconditions,
             propagation,
+            grace_seconds: options.grace_period_seconds.or(*grace_period_seconds),
             dry_run: *dry_run || !options.dry_run.is_empty(),
         })
     }
@@ -242,18 +243,20 @@ impl Deletion {
         now: Timestamp,
     ) -> Result<WriteAction> {
         self.check(resource, live)?;
+        let graceful = grace::begin(resource, live, self.grace_seconds, now);
         let finalizers = self.propagation.or_default(resource, live).finalizers(live);
-        if object::finalizers(live).eq(finalizers.iter().map(String::as_str)) {
+        if graceful.is_none() && object::finalizers(live).eq(finalizers.iter().map(String::as_str))
+        {
             return Ok(deletion(resource, live, now));
         }
-        let mut changed = live.clone();
+        let mut changed = graceful.unwrap_or_else(|| live.clone());
         let value = match finalizers.is_empty() {
             true => Value::Null,
             false => json!(finalizers),
         };
         object::set_meta(&mut changed, "finalizers", value);
         Ok(
-            match finalizers.is_empty() && !object::is_terminating(live) {
+            match finalizers.is_empty() && !object::is_terminating(&changed) {
                 true => deletion(resource, &changed, now),
                 false => mark_terminating(resource, changed, now),
             },
@@ -263,6 +266,9 @@ impl Deletion {
 
 /// Returns the write that deletes an object with background propagation.
 pub(crate) fn deletion(resource: &Resource, live: &Value, now: Timestamp) -> WriteAction {
+    if let Some(pod) = grace::begin(resource, live, None, now) {
+        return mark_terminating(resource, pod, now);
+    }
     if object::is_terminating(live) {
         return match put_or_finish(resource, live.clone()) {
             WriteAction::Remove(removed) | WriteAction::Finish(removed) => {

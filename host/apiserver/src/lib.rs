@@ -45,6 +45,7 @@ mod event;
 mod eviction;
 mod field_terms;
 mod garbage;
+mod grace;
 mod history;
 mod json;
 mod json_body;

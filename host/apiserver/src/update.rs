@@ -324,7 +324,8 @@ pub(crate) fn put_or_finish(resource: &Resource, object: Value) -> WriteAction {
             .pointer("/spec/finalizers")
             .and_then(Value::as_array)
             .is_some_and(|finalizers| !finalizers.is_empty());
-    if object::is_terminating(&object) && !object::has_finalizers(&object) && !held_by_spec {
+    let is_held = held_by_spec || crate::grace::is_running(resource, &object);
+    if object::is_terminating(&object) && !object::has_finalizers(&object) && !is_held {
         WriteAction::Finish(object)
     } else {
         WriteAction::Put(object)

@@ -7,6 +7,7 @@ mod denials;
 mod final_state;
 mod ignored;
 mod inputs;
+mod pod_needs;
 pub(super) mod template;
 
 use std::sync::Arc;

@@ -392,3 +392,56 @@ async fn a_cluster_judges_what_the_embedded_api_cannot() -> Result<()> {
     );
     Ok(())
 }
+
+#[test]
+fn a_printed_secret_stays_hidden_in_every_form() -> Result<()> {
+    let body = r#"import base64, json, pprint, sys
+for raw in map(base64.b64decode, cluster.get(SECRET, 'shop', 'login')['data'].values()):
+    text = raw.decode()
+    print(text)
+    print('before', text, 'after', file=sys.stderr)
+    print({'a': text}, [raw], ascii(text), [json.dumps(text)], json.dumps(repr(text)))
+    print('.' * 4088, text)
+    if len(text) > 20:
+        pprint.pprint(text, width=30)
+        for number, line in enumerate(text.splitlines()):
+            print(number, line, [line])
+print('}')"#;
+    let operator = Operator::python("reads: [{apiVersion: v1, kind: Secret}]", body)?;
+    let values = json!({"key": "{\n  user=Zq7shop\r\n  Zq7\\\"é'Lq0\n}\n", "password": "Zq7\\\"é'", "token": "Zq7\nab\ncd"});
+    let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"namespace": "shop", "name": "login"}, "stringData": values});
+    let file = operator.0.path().join("configurator.yaml");
+    fs::write(
+        &file,
+        fs::read_to_string(&file)?.replace("\n---\n", &format!("\n---\n{secret}\n---\n")),
+    )?;
+    let (succeeds, text) = printed(
+        operator
+            .program("run")
+            .args("-f configurator.yaml --until-settled"),
+    )?;
+    let text = text.replace("....", "");
+    assert!(
+        succeeds && text.contains("before [redacted] after") && text.contains(": } "),
+        "{text}"
+    );
+    assert!(!text.contains("Zq7"), "{text}");
+    Ok(())
+}
+
+#[test]
+fn a_scenario_warns_about_an_object_that_a_pod_lacks() -> Result<()> {
+    let operator = Operator::python(MANAGES, GREETS)?;
+    let sources = "[{configMapRef: {name: a}}, {secretRef: {name: login}}]";
+    let scenario = format!(
+        "objects: [{{apiVersion: v1, kind: Namespace, metadata: {{name: shop}}}}, {{apiVersion: v1, kind: Pod, metadata: {{namespace: shop, name: web}}, spec: {{containers: [{{name: a, image: a, envFrom: {sources}}}]}}}}]"
+    );
+    let (passes, text) = printed(operator.simulate(&scenario)?)?;
+    assert!(
+        passes
+            && text.contains("warning: the Pod shop/web needs the Secret login")
+            && !text.contains("ConfigMap"),
+        "{text}"
+    );
+    Ok(())
+}

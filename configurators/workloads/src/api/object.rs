@@ -32,6 +32,7 @@ pub struct Metadata {
     pub generation: i64,
     pub creation_timestamp: Timestamp,
     pub deletion_timestamp: Option<Timestamp>,
+    pub deletion_grace_period_seconds: i64,
     pub labels: Labels,
     pub annotations: Labels,
     pub finalizers: Vec<String>,

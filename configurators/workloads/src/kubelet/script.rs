@@ -12,6 +12,8 @@ const PREFIX: &str = "workloads.configurator.dev/";
 /// The seconds before the first restart of a container. The wait doubles with each restart.
 const FIRST_BACKOFF: i64 = 10;
 const MAX_BACKOFF: i64 = 300;
+/// The exit code after SIGKILL.
+const KILLED: i64 = 137;
 
 #[derive(Clone, Copy, PartialEq)]
 enum Behavior {
@@ -60,6 +62,7 @@ pub struct Script<'a> {
     behavior: Behavior,
     ready_after: SignedDuration,
     exit_after: SignedDuration,
+    drain: SignedDuration,
     restarts: u16,
     restart_policy: &'a str,
 }
@@ -79,6 +82,7 @@ impl<'a> Script<'a> {
             behavior,
             ready_after: annotation(pod, "ready-after")?.unwrap_or_default(),
             exit_after: annotation(pod, "exit-after")?.unwrap_or(run_time),
+            drain: annotation(pod, "drain")?.unwrap_or_default(),
             restarts: annotation(pod, "restarts")?.unwrap_or_default(),
             restart_policy: &spec.restart_policy,
         })
@@ -96,6 +100,10 @@ impl<'a> Script<'a> {
         reported: &ReportedStatus,
     ) -> (State, i64) {
         let mut restarts = reported.restarts.max(self.restarts.into());
+        if let Some(code) = self.end_of_drain(reconcile) {
+            let at = reconcile.now;
+            return (State::Exited { code, at }, restarts);
+        }
         let exit = after(started, self.exit_after.as_secs());
         let state = match self.behavior {
             Behavior::Hang if !reported.is_running => State::Creating,
@@ -123,6 +131,17 @@ impl<'a> Script<'a> {
         };
         // Leaving the backoff takes one more restart.
         (state, restarts + i64::from(reported.exited_at.is_some()))
+    }
+
+    /// Returns the exit code of a terminating Pod that has drained, or that has used up its grace period.
+    fn end_of_drain(&self, reconcile: &mut Reconcile) -> Option<i64> {
+        let grace = reconcile.object.deletion_grace_period_seconds;
+        let deadline = reconcile.object.deletion_timestamp.filter(|_| grace > 0)?;
+        let unused = grace - self.drain.as_secs();
+        let code = if unused < 0 { KILLED } else { 0 };
+        reconcile
+            .has_reached(after(deadline, -unused.max(0)))
+            .then_some(code)
     }
 
     /// Returns the seconds until the next restart. Restarts that the `restarts` annotation presets do not lengthen the wait.

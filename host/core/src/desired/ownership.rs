@@ -254,7 +254,9 @@ pub fn drops_headless(desired: &Value, live: &Value, manager: &str) -> bool {
 }
 
 /// Returns the pointer to the spec of a built-in workload's Pods.
-fn pod_spec(object: &Value) -> Option<&'static str> {
+#[doc(hidden)]
+#[must_use]
+pub fn pod_spec(object: &Value) -> Option<&'static str> {
     match (text(object, "/apiVersion"), text(object, "/kind")) {
         ("batch/v1", "CronJob") => Some("/spec/jobTemplate/spec/template/spec"),
         ("apps/v1" | "batch/v1", _) | ("v1", "ReplicationController") => {

@@ -108,6 +108,7 @@ impl World<'_> {
             .into_iter()
             .partition(|_| self.is_short);
         warnings.extend(self.recorder.unfollowed.lock().iter().cloned());
+        warnings.extend(self.unmet_pod_needs().await?);
         let accounts: Api<ServiceAccount> = Api::all(self.client.clone());
         let accounts = accounts.list(&ListParams::default()).await?;
         let sent = [self.definitions.lock().clone(), self.faults.members.all()].concat();
