@@ -78,6 +78,31 @@ impl VirtualServers {
         Ok(Self { clock, servers })
     }
 
+    /// Makes the API answer a request with the status code that `refuse` returns for it.
+    #[must_use]
+    pub fn refusing(
+        mut self,
+        refuse: impl Fn(&Request<Body>) -> Option<u16> + Send + 'static,
+    ) -> Self {
+        let client = self.client();
+        let service = tower::service_fn(move |request| {
+            let (client, code) = (client.clone(), refuse(&request));
+            async move {
+                let Some(code) = code else {
+                    return client.send(request).await;
+                };
+                let status =
+                    serde_json::json!({"kind": "Status", "status": "Failure", "code": code});
+                let response = http::Response::builder().status(code);
+                response
+                    .body(Body::from(status.to_string().into_bytes()))
+                    .map_err(kube::Error::HttpError)
+            }
+        });
+        self.servers.cluster = Client::new(service, "default").into();
+        self
+    }
+
     /// Returns a client of the API.
     #[must_use]
     pub fn client(&self) -> Client {

@@ -22,6 +22,8 @@ pub mod order;
 pub mod plan;
 #[doc(hidden)]
 pub mod pod_cause;
+#[doc(hidden)]
+pub mod pods;
 mod positions;
 pub mod removal;
 #[doc(hidden)]
@@ -225,6 +227,13 @@ impl Graph {
     /// Sets whether plans prune without waiting until the entries are ready. Default: false.
     pub const fn set_prunes_early(&mut self, prunes_early: bool) {
         self.prunes_early = prunes_early;
+    }
+
+    /// Returns whether a plan prunes before the entries are ready.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn prunes_early(&self) -> bool {
+        self.prunes_early
     }
 
     /// Returns the entries in their original order.

@@ -1,10 +1,12 @@
 //! Compares an outcome with its golden file. A file lists either `effects` or `runs`, and keeps its form.
 
 use std::path::PathBuf;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use configurator_core::time::Timestamp;
 use configurator_host::objects::items;
+use regex::Regex;
 use serde_json::Value;
 use similar::TextDiff;
 
@@ -207,7 +209,7 @@ fn in_accepted_order(
     runs
 }
 
-/// Removes from an outcome what the golden files of release 0.1.0 lack, if that brings it closer to the accepted one.
+/// Removes from an outcome what the golden files of earlier releases lack, if that brings it closer to the accepted one.
 fn as_released(accepted: &Value, mut actual: Value) -> Value {
     let without_times = |outcome: &mut Value| {
         outcome
@@ -215,7 +217,7 @@ fn as_released(accepted: &Value, mut actual: Value) -> Value {
             .into_iter()
             .for_each(remove_cancellation_times)
     };
-    for remove in [without_times, remove_reach_advice] {
+    for remove in [without_times, remove_reach_advice, remove_later_causes] {
         let mut reduced = actual.clone();
         remove(&mut reduced);
         if changes(accepted, &reduced).len() < changes(accepted, &actual).len() {
@@ -228,15 +230,39 @@ fn as_released(accepted: &Value, mut actual: Value) -> Value {
 /// Removes the advice from refusals of requests to other namespaces, which the golden files of release 0.1.0 lack.
 fn remove_reach_advice(value: &mut Value) {
     const ADVICE: &str = "; only a ClusterConfigurator can have a rule that reaches outside ";
-    match value {
-        Value::String(text) => {
-            while let Some((before, after)) = text.split_once(ADVICE) {
-                let is_in_namespace = |c: char| c.is_ascii_alphanumeric() || c == '-';
-                *text = [before, after.trim_start_matches(is_in_namespace)].concat();
-            }
+    edit_texts(value, &|text| {
+        while let Some((before, after)) = text.split_once(ADVICE) {
+            let is_in_namespace = |c: char| c.is_ascii_alphanumeric() || c == '-';
+            *text = [before, after.trim_start_matches(is_in_namespace)].concat();
         }
-        Value::Object(fields) => fields.values_mut().for_each(remove_reach_advice),
-        Value::Array(items) => items.iter_mut().for_each(remove_reach_advice),
+    });
+}
+
+/// Removes the causes of simulated Pods that the golden files of release 0.4.0 lack.
+fn remove_later_causes(value: &mut Value) {
+    static LATER: LazyLock<Option<Regex>> = LazyLock::new(|| {
+        let causes = [
+            r"Unhealthy: the Pod \S+ has the container \S+ which has not passed its \w+ probe",
+            r"it has an older template, and Kubernetes does not replace it: (resume the Deployment|[^`]*`[^`]*`)",
+            r"Terminating: the Pod \S+ has outlasted its grace period; check its finalizers and its Node",
+        ];
+        Regex::new(&format!("; ({})", causes.join("|"))).ok()
+    });
+    let Some(later) = &*LATER else { return };
+    edit_texts(value, &|text| {
+        *text = later
+            .replace_all(text, "")
+            .replace("the Pod failed;", "the Pod failed: ;");
+    });
+}
+
+fn edit_texts(value: &mut Value, edit: &impl Fn(&mut String)) {
+    match value {
+        Value::String(text) => edit(text),
+        Value::Object(fields) => fields
+            .values_mut()
+            .for_each(|field| edit_texts(field, edit)),
+        Value::Array(items) => items.iter_mut().for_each(|item| edit_texts(item, edit)),
         _ => {}
     }
 }
@@ -289,6 +315,21 @@ mod tests {
         let actual = "runs: [no rule; only a ClusterConfigurator can have a rule that reaches outside team-a (twice)]";
         assert!(is_same(b"runs: [no rule (twice)]", actual));
         assert!(!is_same(b"runs: [no rule]", actual));
+    }
+
+    #[test]
+    fn a_golden_file_may_lack_only_the_later_causes_of_a_pod() {
+        let same = |accepted: &str, actual: &str| {
+            is_same(format!("'{accepted}'").as_bytes(), &format!("'{actual}'"))
+        };
+        let probe = "0 of 1; Unhealthy: the Pod a-0 has the container b, which has not passed its readiness probe";
+        let crash =
+            "0 of 1; CrashLoopBackOff: the Pod a-0 has the container b, which exits with code 1";
+        let remedy = "; it has an older template, and Kubernetes does not replace it: run `kubectl delete pod --namespace c a-0`";
+        assert!(same("0 of 1", probe) && same("0 of 1", &format!("{probe}{remedy}")));
+        assert!(same(crash, &format!("{crash}{remedy}")));
+        assert!(same("the Pod failed: ; Error", "the Pod failed; Error"));
+        assert!(!same("0 of 1", crash) && !same(probe, "0 of 1"));
     }
 
     #[test]

@@ -454,7 +454,8 @@ impl Permissions {
         }
     }
 
-    /// Grants what the host needs to tell why a workload of a set is not ready. The host also works without it.
+    /// Grants what the host needs to tell why a workload of a set is not ready, and whether its old Pods have ended. The host also works
+    /// without it.
     #[doc(hidden)]
     pub fn grant_pod_causes(&mut self, configurator: &Configurator) {
         let rules = configurator
@@ -472,8 +473,14 @@ impl Permissions {
                         .any(|name| configurator_core::glob::matches(resource, name))
                 })
             };
-            let needs_events = has(&["statefulsets", "daemonsets", "jobs"]);
-            let needs_pods = needs_events || has(&["deployments", "replicasets"]);
+            let needs_pods = has(&[
+                "daemonsets",
+                "deployments",
+                "jobs",
+                "replicasets",
+                "statefulsets",
+            ]);
+            let needs_events = needs_pods || has(&["pods"]);
             for scope in Self::default().scopes("", "", &rule.namespaces) {
                 for (resource, _) in [("pods", needs_pods), ("events", needs_events)]
                     .iter()

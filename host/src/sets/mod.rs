@@ -17,6 +17,7 @@ mod contents;
 mod context;
 mod corrections;
 mod digests;
+mod drains;
 mod drift_events;
 mod dry_runs;
 mod events;
@@ -65,6 +66,7 @@ mod waits;
 mod watched_kinds;
 mod watches;
 mod window;
+mod workload_pods;
 
 use configurator_core::desired::DesiredEntry;
 use configurator_core::projection::Projection;

@@ -11,34 +11,34 @@ use configurator_core::graph::Graph;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{Health, Presence};
 use configurator_core::graph::plan::{EntryState, Plan};
-use configurator_core::graph::pod_cause;
+use configurator_core::graph::pod_cause::{self, Finding};
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use futures::{Stream, StreamExt as _, stream};
-use k8s_openapi::api::core::v1::{Event, Pod};
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use k8s_openapi::api::core::v1::Event;
+use kube::Client;
 use kube::api::{ApiResource, ListParams};
-use kube::core::{GroupVersionKind, Selector};
-use kube::{Api, Client};
 use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::sync::Notify;
 
 use super::live::LiveSet;
 use super::registry::Sets;
+use super::workload_pods::{get_workload, resource_of, visit_pods};
 use crate::clock::{SharedClock, sleep_until};
 use crate::objects::{self, text};
 
 /// The time for which a member waits before the first look. The pauses then grow to [`MAX_PAUSE`].
 const PATIENCE: Duration = Duration::from_secs(10);
 const MAX_PAUSE: Duration = Duration::from_secs(60);
-/// The budget of a Configurator: the time between two looks, each of which takes up to three requests.
+/// The budget of a Configurator: the time between two looks, each of which usually takes three requests.
 const SPACING: Duration = Duration::from_millis(250);
 /// The number of looks that failed members may take ahead of that budget.
 const BURST: u32 = 20;
 const TIMEOUT: Duration = Duration::from_secs(5);
-/// The number of Pods that a look reads.
-const MAX_PODS: u32 = 50;
+/// The number of unready Pods after which a look stops reading.
+const MAX_SUSPECTS: usize = 50;
+const MAX_EVENTS: u32 = 200;
 
 /// The unready workloads of one Configurator.
 #[derive(Default)]
@@ -86,19 +86,6 @@ impl State {
         all.min()
             .map(|(due, uid, key)| (due.max(self.spent_until), uid.clone(), key.clone()))
     }
-}
-
-fn resource_of(key: &MemberKey) -> Option<ApiResource> {
-    let (group, kind) = key.group_kind();
-    let is_workload = matches!(
-        (group, kind),
-        (
-            "apps",
-            "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet"
-        ) | ("batch", "Job")
-            | ("", "Pod")
-    );
-    is_workload.then(|| ApiResource::from_gvk(&GroupVersionKind::gvk(group, "v1", kind)))
 }
 
 impl PodCauses {
@@ -150,7 +137,7 @@ impl PodCauses {
             });
             workload.due = (!has_failed).then(|| workload.due.unwrap_or(since.after(PATIENCE)));
             if has_failed && self.state.lock().spend(now, SPACING * BURST) {
-                workload.cause = look(client, &entry.key).await.or(workload.cause);
+                workload.cause = look(client, &entry.key, now).await.or(workload.cause);
             }
             if let Some(cause) = &workload.cause {
                 *reason = format!("{reason}; {cause}");
@@ -189,7 +176,7 @@ impl PodCauses {
         }
         let since = self.state.lock().workload(&uid, &key)?.since;
         self.state.lock().spend(clock.now(), SPACING * BURST);
-        let cause = look(client, &key).await;
+        let cause = look(client, &key, clock.now()).await;
         let (mut state, now) = (self.state.lock(), clock.now());
         let workload = state
             .workload(&uid, &key)
@@ -218,57 +205,54 @@ pub(crate) fn changes(
 }
 
 /// Returns `None` if there is no cause, or if a request fails.
-async fn look(client: &Client, key: &MemberKey) -> Option<String> {
-    tokio::time::timeout(TIMEOUT, Box::pin(read_cause(client, key)))
+async fn look(client: &Client, key: &MemberKey, now: Timestamp) -> Option<String> {
+    tokio::time::timeout(TIMEOUT, Box::pin(read_cause(client, key, now)))
         .await
         .ok()?
 }
 
-async fn read_cause(client: &Client, key: &MemberKey) -> Option<String> {
-    let (resource, namespace) = (resource_of(key)?, key.namespace());
-    let workload: Value = objects::get_json(
-        &objects::api_for(client.clone(), &resource, namespace),
-        key.name(),
-    )
-    .await
-    .ok()??;
-    if resource.kind == "Pod" {
-        return pod_cause::of_pods(&[workload]);
-    }
+async fn read_cause(client: &Client, key: &MemberKey, now: Timestamp) -> Option<String> {
+    let workload = get_workload(client, key).await.ok()??;
     if let Some(cause) = pod_cause::of_workload(&workload) {
         return Some(cause);
     }
-    let selector: LabelSelector =
-        serde_json::from_value(workload.pointer("/spec/selector")?.clone()).ok()?;
-    let selector = Selector::try_from(selector)
-        .ok()
-        .filter(|selector| !selector.selects_all())?;
-    let pods = objects::api_for(client.clone(), &ApiResource::erase::<Pod>(&()), namespace);
-    let pods = pods
-        .list(&ListParams::default().labels_from(&selector).limit(MAX_PODS))
-        .await
-        .ok()?
-        .items;
-    let pods = Vec::from_iter(pods.iter().filter_map(|pod| serde_json::to_value(pod).ok()));
-    if let Some(cause) = pod_cause::of_pods(&pods) {
-        return Some(cause);
+    let (mut suspects, mut last_creation) = (Vec::new(), String::new());
+    let mut add = |pod: Value| {
+        last_creation = text(&pod, "/metadata/creationTimestamp")
+            .max(&last_creation)
+            .to_owned();
+        suspects.extend(pod_cause::is_suspect(&workload, &pod).then_some(pod));
+        suspects.len() < MAX_SUSPECTS
+    };
+    let kind = text(&workload, "/kind");
+    match kind {
+        "Pod" => _ = add(workload.clone()),
+        _ => visit_pods(client, &workload, "", add).await.ok()?,
     }
-    // These kinds report a refused Pod only in an Event. A Pod that is newer shows that the refusal has ended.
-    matches!(&*resource.kind, "StatefulSet" | "DaemonSet" | "Job").then_some(())?;
-    let fields = format!(
-        "involvedObject.uid={},reason=FailedCreate",
-        text(&workload, "/metadata/uid")
-    );
-    let events = Api::<Event>::namespaced(client.clone(), namespace)
-        .list(&ListParams::default().fields(&fields).limit(MAX_PODS))
-        .await
-        .ok()?;
-    let latest = events
-        .into_iter()
-        .max_by_key(|event| event.last_timestamp.clone())?;
-    let refused_at = serde_json::to_value(&latest.last_timestamp).ok()?;
-    let is_over = pods
-        .iter()
-        .any(|pod| Some(text(pod, "/metadata/creationTimestamp")) > refused_at.as_str());
-    (!is_over).then(|| format!("FailedCreate: {}", latest.message.unwrap_or_default()))
+    match pod_cause::of_pods(&workload, &suspects, now) {
+        Some(Finding::Cause(cause)) => Some(cause),
+        Some(Finding::Unprepared(pod)) => match events_of(client, pod).await {
+            Ok(events) => pod_cause::of_pod_events(&workload, pod, &events),
+            Err(kube::Error::Api(status)) if status.code == 403 => Some(format!(
+                "ContainerCreating: the Pod {} has started no container; to see why, the host needs to list events: apply the output of `configurator rbac` again",
+                text(pod, "/metadata/name")
+            )),
+            Err(_) => None,
+        },
+        None if matches!(kind, "StatefulSet" | "DaemonSet" | "Job") => {
+            pod_cause::of_workload_events(&events_of(client, &workload).await.ok()?, &last_creation)
+        }
+        None => None,
+    }
+}
+
+async fn events_of(client: &Client, object: &Value) -> kube::Result<Vec<Value>> {
+    let [namespace, uid] = ["/metadata/namespace", "/metadata/uid"].map(|path| text(object, path));
+    let api = objects::api_for(client.clone(), &ApiResource::erase::<Event>(&()), namespace);
+    let params = ListParams::default()
+        .fields(&format!("involvedObject.uid={uid}"))
+        .limit(MAX_EVENTS);
+    Ok(Vec::from_iter(
+        api.list(&params).await?.into_iter().map(|event| event.data),
+    ))
 }

@@ -16,6 +16,7 @@ use configurator_core::run::Run;
 use super::actions::{MemberActions, PreparedAction, PreparedStep};
 use super::containers::prepare_containers;
 use super::context::SetContext;
+use super::drains::{Drains, has_prune};
 use super::events::SetEvents;
 use super::faults::invalid;
 use super::live::LiveSet;
@@ -55,6 +56,7 @@ pub(super) struct Attempt<'a> {
     events: SetEvents<'a>,
     actions: MemberActions<'a>,
     waits: Waits<'a>,
+    drains: Drains<'a>,
     recorder: OutcomeRecorder<'a>,
     cached: CachedMembers<'a>,
 }
@@ -73,6 +75,7 @@ impl<'a> Attempt<'a> {
             events: SetEvents::new(context),
             actions: MemberActions::new(context),
             waits: Waits::new(context),
+            drains: Drains::new(context),
             recorder: OutcomeRecorder::new(context),
             cached: CachedMembers::new(context),
         }
@@ -103,6 +106,8 @@ impl<'a> Attempt<'a> {
         let starts = StartPermits::new(parallel);
         let mut window = Window::new(&starts, parallel);
         let (mut is_dirty, mut must_save) = (false, false);
+        // True if no old Pod drained at the last look, and the host has written no member since.
+        let mut is_drained = false;
         let mut published = self.clock.now();
         loop {
             inbox.apply_events(set, self.clock.now());
@@ -121,6 +126,11 @@ impl<'a> Attempt<'a> {
             must_save |= record_all(set, records)?;
             is_dirty |= has_records;
             if has_records {
+                continue;
+            }
+            is_drained &= !(to_perform.iter()).any(|action| matches!(action, Action::Apply { .. }));
+            if !is_drained && has_prune(set, goal, &to_perform) {
+                is_drained = !Box::pin(self.drains.find(set)).await?;
                 continue;
             }
             window.extend(to_perform.iter().filter_map(|action| {

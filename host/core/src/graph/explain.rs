@@ -29,9 +29,19 @@ impl Plan {
                 "{subject} for the entry {:?}; if it needs what an old member holds, set spec.sets.pruneEarly",
                 entry.name
             )),
-            None => (members.first_rollout(graph)).map(|workload| {
-                format!("{subject} until {workload} has no Pod of an older template")
-            }),
+            None => {
+                let wait = |workload| {
+                    format!("{subject} until {workload} has no Pod of an older template")
+                };
+                members.first_rollout(graph).map(wait).or_else(|| {
+                    let (workload, drain) = members.first_drain()?;
+                    Some(format!(
+                        "{}; the Pod {} is terminating",
+                        wait(workload),
+                        drain.pod
+                    ))
+                })
+            }
         }
     }
 

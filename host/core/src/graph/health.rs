@@ -156,10 +156,10 @@ fn by_ready_condition(object: &Value, is_status_older: bool) -> Health {
 fn pod(object: &Value) -> Health {
     match text(object, "/status/phase") {
         "Succeeded" => Health::Ready,
-        "Failed" => Health::Failed(format!(
-            "the Pod failed: {}",
-            text(object, "/status/reason")
-        )),
+        "Failed" => Health::Failed(match text(object, "/status/reason") {
+            "" => "the Pod failed".to_owned(),
+            reason => format!("the Pod failed: {reason}"),
+        }),
         "Running" => match (condition(object, "Ready"), crash_loop(object)) {
             (Some(ready), _) if ready.has_status("True") => Health::Ready,
             (_, Some(container)) => {

@@ -13,7 +13,7 @@ use super::entry::OnDelete;
 use super::member::{Inventory, Member, MemberKey};
 use super::observation::{Observation, Observations, Rejection, RejectionKind};
 use super::plan::Action;
-use super::standing::Standing;
+use super::standing::{Drain, Standing};
 use crate::time::Timestamp;
 
 /// The inventory of a set, and the observations of its members.
@@ -180,6 +180,20 @@ impl Members {
             self.standing(key)
                 .is_some_and(|standing| standing.rollout.is_some())
         })
+    }
+
+    /// Forgets the drains that have expired.
+    pub(super) fn expire_drains(&mut self, now: Timestamp) {
+        self.standings.retain(|_, standing| {
+            standing.drain.take_if(|drain| drain.look_at <= now);
+            *standing != Standing::default()
+        });
+    }
+
+    /// Returns the first workload that has a terminating Pod of an older template.
+    pub(super) fn first_drain(&self) -> Option<(&MemberKey, &Drain)> {
+        let mut standings = self.standings.iter();
+        standings.find_map(|(key, standing)| Some((key, standing.drain.as_ref()?)))
     }
 
     /// Sets every member of the inventory to `OnDelete::Retain`, so that it outlives its owner.

@@ -149,7 +149,7 @@ pub struct Plan {
 /// - The host writes an entry after the entry's dependencies are ready. An entry that needs no write keeps its state, regardless of its
 ///   dependencies. If orders contradict each other, a creation runs before an update.
 /// - A failed entry blocks its dependents and all pruning, but nothing else. A repair waits only for dependencies that need a write.
-/// - Pods of an older template block all pruning. If the workload holds their replacement, the set is not ready.
+/// - Pods of an older template block all pruning. If they terminate, or the workload holds their replacement, the set is not ready.
 /// - After all entries are ready, the host deletes the members without an entry in groups, called waves. Each wave starts when the members
 ///   of the previous wave are gone.
 /// - The host writes or deletes a member only if the member's uid or nonce proves that it belongs to this set. Deletion needs both.
@@ -159,6 +159,7 @@ pub struct Plan {
 pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
     let graph = input.graph;
     members.arrange(graph);
+    members.expire_drains(input.now);
     let members = &*members;
     let mut budget = Budget::new(input.parallel, members);
     let mut wake = Wake::default();
@@ -268,7 +269,11 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
     };
     let is_allowed = input.pruning.allows(removal.len(), count);
     let awaits_rollout = count > 0 && !graph.prunes_early && members.first_rollout(graph).is_some();
-    let is_due = is_ready && !awaits_rollout || graph.prunes_early;
+    let drain = members.first_drain().filter(|_| count > 0);
+    if let Some((_, drain)) = drain {
+        wake.at(drain.look_at);
+    }
+    let is_due = is_ready && !awaits_rollout && drain.is_none() || graph.prunes_early;
     let removals = if is_due && is_allowed {
         removal.run(members, &mut actions, &mut budget, &mut wake)
     } else {

@@ -1,20 +1,37 @@
-//! Says why the Pods of a workload are not ready. No text comes from a container, so none can hold its log.
+//! Says why the Pods of a workload are not ready.
+//!
+//! No text comes from a container or from its runtime, because a log, the output of a probe and the error of a start can hold secrets.
+
+mod container;
+
+use std::time::Duration;
 
 use serde_json::Value;
 
+use self::container::{Container, containers};
 use super::health;
+use super::pods::{deadline_of, label, template_of};
 use crate::field::{self, text};
+use crate::time::Timestamp;
 
-/// The reasons of a waiting container whose message comes from the kubelet's view of the Pod's spec.
-const EXPLAINED: [&str; 1] = ["CreateContainerConfigError"];
-/// The reasons of a container that starts normally.
-const STARTING: [&str; 3] = ["", "ContainerCreating", "PodInitializing"];
+/// The reasons of the Events that are the only trace of a problem before the first container starts.
+const PREPARATION: [&str; 4] = [
+    "FailedAttachVolume",
+    "FailedCreatePodSandBox",
+    "FailedMapVolume",
+    "FailedMount",
+];
 
-fn items<'a>(value: &'a Value, pointer: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
-    field::at(value, pointer)
-        .and_then(Value::as_array)
-        .into_iter()
-        .flatten()
+/// The time after its deadline for which a Pod may still be ending normally.
+const OVERDUE: Duration = Duration::from_secs(30);
+
+/// The result of a look at the Pods of a workload.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Finding<'a> {
+    /// The cause.
+    Cause(String),
+    /// A Pod that has a node, but has started no container. Only [its Events](of_pod_events) can say why.
+    Unprepared(&'a Value),
 }
 
 fn condition<'a>(object: &'a Value, kind: &str, status: &str) -> Option<&'a Value> {
@@ -33,17 +50,130 @@ pub fn of_workload(workload: &Value) -> Option<String> {
     ))
 }
 
-/// Returns the cause of the first Pod that has one.
+/// Returns whether a Pod can be the reason why its workload is not ready. Only a Job or the Pod itself fails with a Pod that has ended.
 #[must_use]
-pub fn of_pods(pods: &[Value]) -> Option<String> {
-    let troubled = pods.iter().filter(|pod| {
-        field::at(pod, "/metadata/deletionTimestamp").is_none()
-            && condition(pod, "Ready", "True").is_none()
+pub fn is_suspect(workload: &Value, pod: &Value) -> bool {
+    let has_ended = matches!(text(pod, "/status/phase"), "Succeeded" | "Failed");
+    let is_replaced = has_ended && !matches!(text(workload, "/kind"), "Job" | "Pod");
+    deadline_of(pod).is_some() || !is_replaced && condition(pod, "Ready", "True").is_none()
+}
+
+/// Examines the [suspects](is_suspect) among the Pods of a workload. A bare Pod is its own workload.
+///
+/// The Pods with the newest template come first, because the others may be about to go.
+#[must_use]
+pub fn of_pods<'a>(workload: &Value, pods: &'a [Value], now: Timestamp) -> Option<Finding<'a>> {
+    let (leaving, mut staying): (Vec<_>, Vec<_>) = pods
+        .iter()
+        .partition(|pod| field::at(pod, "/metadata/deletionTimestamp").is_some());
+    let youngest = staying
+        .iter()
+        .max_by_key(|pod| text(pod, "/metadata/creationTimestamp"));
+    let newest = youngest.map(|pod| template_of(pod));
+    staying.sort_by_cached_key(|pod| {
+        let is_old = remedy(workload, pod).is_some();
+        (
+            is_old,
+            Some(template_of(pod)) != newest,
+            text(pod, "/metadata/name"),
+        )
     });
-    troubled
-        .filter_map(|pod| Some((text(pod, "/metadata/name"), of_pod(pod)?)))
-        .min()
-        .map(|(name, (reason, detail))| format!("{reason}: the Pod {name} {detail}"))
+    let found = staying.into_iter().find_map(|pod| match of_pod(pod) {
+        Some((reason, detail)) => Some(Finding::Cause(describe(workload, pod, reason, &detail))),
+        None => is_unprepared(pod).then_some(Finding::Unprepared(pod)),
+    });
+    found.or_else(|| {
+        let is_overdue = |pod: &&Value| deadline_of(pod).is_some_and(|deadline| deadline.after(OVERDUE) <= now);
+        let pod = leaving.into_iter().find(is_overdue).filter(|_| waits_for_old_pods(workload))?;
+        Some(Finding::Cause(format!(
+            "Terminating: the Pod {} has outlasted its grace period; check its finalizers and its Node",
+            text(pod, "/metadata/name")
+        )))
+    })
+}
+
+/// Returns the cause in the Events of an [unprepared](Finding::Unprepared) Pod. Only the latest Event counts, because the others stay
+/// after their problem has ended.
+#[must_use]
+pub fn of_pod_events(workload: &Value, pod: &Value, events: &[Value]) -> Option<String> {
+    let is_problem = |event: &Value| PREPARATION.contains(&text(event, "/reason"));
+    let latest = events
+        .iter()
+        .max_by_key(|event| (text(event, "/lastTimestamp"), !is_problem(event)))
+        .filter(|event| is_problem(event))?;
+    let detail = format!("cannot start: {}", text(latest, "/message"));
+    Some(describe(workload, pod, text(latest, "/reason"), &detail))
+}
+
+/// Returns the cause in the Events of a workload that reports a refused Pod nowhere else. A newer Pod shows that the refusal has ended.
+#[must_use]
+pub fn of_workload_events(events: &[Value], last_creation: &str) -> Option<String> {
+    let refusals = events
+        .iter()
+        .filter(|event| text(event, "/reason") == "FailedCreate");
+    let latest = refusals.max_by_key(|event| text(event, "/lastTimestamp"))?;
+    (last_creation <= text(latest, "/lastTimestamp"))
+        .then(|| format!("FailedCreate: {}", text(latest, "/message")))
+}
+
+fn describe(workload: &Value, pod: &Value, reason: &str, detail: &str) -> String {
+    let cause = format!("{reason}: the Pod {} {detail}", text(pod, "/metadata/name"));
+    match remedy(workload, pod) {
+        Some(remedy) => format!(
+            "{cause}; it has an older template, and Kubernetes does not replace it: {remedy}"
+        ),
+        None => cause,
+    }
+}
+
+/// Returns what a person must do, if an unready Pod has an older template and its controller leaves it alone.
+fn remedy(workload: &Value, pod: &Value) -> Option<String> {
+    let number = |path: &str| field::at(workload, path).and_then(Value::as_i64);
+    let (namespace, name) = (
+        text(pod, "/metadata/namespace"),
+        text(pod, "/metadata/name"),
+    );
+    let delete = || format!("run `kubectl delete pod --namespace {namespace} {name}`");
+    let differs = |own: &str, newest: &str| !own.is_empty() && !newest.is_empty() && own != newest;
+    match text(workload, "/kind") {
+        "StatefulSet"
+            if differs(
+                label(pod, "controller-revision-hash"),
+                text(workload, "/status/updateRevision"),
+            ) =>
+        {
+            let ordinal = name.rsplit('-').next()?.parse::<i64>().ok()?;
+            let partition = number("/spec/updateStrategy/rollingUpdate/partition").unwrap_or(0);
+            Some(
+                match ordinal - number("/spec/ordinals/start").unwrap_or(0) < partition {
+                    true => format!("lower the partition, and {}", delete()),
+                    false => delete(),
+                },
+            )
+        }
+        "DaemonSet" if text(workload, "/spec/updateStrategy/type") == "OnDelete" => {
+            let newest = text(
+                workload,
+                "/metadata/annotations/deprecated.daemonset.template.generation",
+            );
+            differs(label(pod, "pod-template-generation"), newest).then(delete)
+        }
+        "Deployment" if field::at(workload, "/spec/paused") == Some(&Value::Bool(true)) => {
+            (number("/status/updatedReplicas").unwrap_or(0) == 0)
+                .then(|| "resume the Deployment".to_owned())
+        }
+        _ => None,
+    }
+}
+
+/// Returns whether a workload starts a Pod only after its predecessor has gone.
+fn waits_for_old_pods(workload: &Value) -> bool {
+    matches!(text(workload, "/kind"), "StatefulSet" | "DaemonSet")
+        || text(workload, "/spec/strategy/type") == "Recreate"
+}
+
+fn is_unprepared(pod: &Value) -> bool {
+    !text(pod, "/spec/nodeName").is_empty() && containers(pod).all(Container::is_waiting)
 }
 
 fn of_pod(pod: &Value) -> Option<(&str, String)> {
@@ -53,124 +183,10 @@ fn of_pod(pod: &Value) -> Option<(&str, String)> {
             format!("has no node: {}", text(unscheduled, "/message")),
         ));
     }
-    items(pod, "/status/initContainerStatuses")
-        .chain(items(pod, "/status/containerStatuses"))
-        .find_map(of_container)
-}
-
-/// Gives the states between which a failing container alternates one description.
-fn of_container(container: &Value) -> Option<(&str, String)> {
-    let (name, waiting) = (
-        text(container, "/name"),
-        text(container, "/state/waiting/reason"),
-    );
-    let exit = |state: &str| {
-        let ended = field::at(container, state)?;
-        let code = ended.get("exitCode")?.as_i64()?;
-        let killed = if text(ended, "/reason") == "OOMKilled" {
-            " (OOMKilled)"
-        } else {
-            ""
-        };
-        Some((
-            code,
-            format!("has the container {name}, which exits with code {code}{killed}"),
-        ))
-    };
-    let has_restarted = container.get("restartCount").and_then(Value::as_i64) > Some(0);
-    let is_ready = container.get("ready") == Some(&Value::Bool(true));
-    match (waiting, exit("/state/terminated")) {
-        ("ErrImagePull" | "ImagePullBackOff", _) => Some((
-            "ImagePullBackOff",
-            format!("cannot pull the image {}", text(container, "/image")),
-        )),
-        ("CrashLoopBackOff", _) => Some((
-            waiting,
-            exit("/lastState/terminated").map_or_else(
-                || format!("restarts the container {name}"),
-                |(_, detail)| detail,
-            ),
-        )),
-        _ if EXPLAINED.contains(&waiting) => Some((
-            waiting,
-            format!(
-                "cannot start the container {name}: {}",
-                text(container, "/state/waiting/message")
-            ),
-        )),
-        _ if !STARTING.contains(&waiting) => {
-            Some((waiting, format!("cannot start the container {name}")))
-        }
-        (_, Some((0, _))) => None,
-        (_, Some((_, detail))) => Some((
-            if has_restarted {
-                "CrashLoopBackOff"
-            } else {
-                "Error"
-            },
-            detail,
-        )),
-        (_, None) if is_ready || !has_restarted => None,
-        (_, None) => exit("/lastState/terminated")
-            .filter(|(code, _)| *code != 0)
-            .map(|(_, detail)| ("CrashLoopBackOff", detail)),
-    }
+    // One container often fails its probe because another has failed.
+    let failure = containers(pod).find_map(Container::failure);
+    failure.or_else(|| containers(pod).find_map(Container::wait))
 }
 
 #[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn each_state_of_a_container_has_its_cause_and_no_log() {
-        let ended = json!({"terminated": {"exitCode": 3, "reason": "Error", "message": "LOG"}});
-        let crash =
-            Some("CrashLoopBackOff: the Pod p has the container app, which exits with code 3");
-        let waiting = |reason: &str| json!({"waiting": {"reason": reason, "message": "LOG"}});
-        for (state, restarts, expected) in [
-            (
-                waiting("ErrImagePull"),
-                0,
-                Some("ImagePullBackOff: the Pod p cannot pull the image nginx:typo"),
-            ),
-            (waiting("CrashLoopBackOff"), 2, crash),
-            (ended.clone(), 2, crash),
-            (json!({"running": {}}), 2, crash),
-            (
-                ended.clone(),
-                0,
-                Some("Error: the Pod p has the container app, which exits with code 3"),
-            ),
-            (
-                waiting("RunContainerError"),
-                0,
-                Some("RunContainerError: the Pod p cannot start the container app"),
-            ),
-            (waiting("ContainerCreating"), 0, None),
-            (json!({"running": {}}), 0, None),
-            (json!({"terminated": {"exitCode": 0}}), 1, None),
-        ] {
-            let container = json!({"name": "app", "image": "nginx:typo", "state": state, "lastState": ended, "restartCount": restarts});
-            for list in ["initContainerStatuses", "containerStatuses"] {
-                let pod = json!({"metadata": {"name": "p"}, "status": {list: [container]}});
-                assert_eq!(of_pods(&[pod]).as_deref(), expected, "{state}");
-            }
-        }
-    }
-
-    #[test]
-    fn a_pod_that_is_leaving_is_no_cause() {
-        let status = json!({"conditions": [{"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "0/3 nodes"}]});
-        let pods = [
-            json!({"name": "a", "deletionTimestamp": "x"}),
-            json!({"name": "b"}),
-        ]
-        .map(|metadata| json!({"metadata": metadata, "status": status}));
-        assert_eq!(
-            of_pods(&pods).unwrap(),
-            "Unschedulable: the Pod b has no node: 0/3 nodes"
-        );
-    }
-}
+mod tests;

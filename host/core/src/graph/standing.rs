@@ -4,12 +4,15 @@ use serde_json::Value;
 
 use crate::field::{self, text};
 use crate::request::group_of;
+use crate::time::Timestamp;
 
 /// The facts about one member. Most members have none.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Standing {
     /// The state of a workload that may still run Pods of an older template.
     pub rollout: Option<Rollout>,
+    /// An old Pod that still terminates, although the status of its workload shows a complete rollout.
+    pub drain: Option<Drain>,
     /// The reason why a member that is gone must not be created again.
     pub failure: Option<String>,
     /// True if the member had its current entry, and another client has changed or deleted it since.
@@ -18,6 +21,15 @@ pub struct Standing {
     pub is_kept: bool,
     /// True if the set has [released](crate::desired::released) the member under an earlier Configurator with the same name.
     pub is_released: bool,
+}
+
+/// A terminating Pod of an older template. The set prunes nothing, and is not ready while it has something to prune.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Drain {
+    /// The name of the Pod.
+    pub pod: String,
+    /// The time at which this fact expires. The host then looks at the Pods again before it prunes.
+    pub look_at: Timestamp,
 }
 
 /// An incomplete rollout. The old Pods may need members that have lost their entries, so the set prunes nothing.

@@ -62,13 +62,39 @@ async fn a_waiting_and_a_failed_workload_name_their_cause() -> Result<()> {
     });
     world.apply(&json!({"apiVersion": "configurator.dev/v1alpha1", "kind": "ClusterConfigurator", "metadata": {"name": "scripted"}, "spec": spec})).await?;
     world.apply(&json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"namespace": "shop", "name": "owner"}})).await?;
-    let mut web = pod("web");
-    json_patch::merge(
-        &mut web,
-        &json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"namespace": "shop", "name": "web-1"}}),
-    );
-    world.apply(&web).await?;
+    // Both Pods have the labels of the Deployment, but only the second one is its own.
+    for (name, (api_version, kind, controller)) in [
+        ("a-migration", ("batch/v1", "Job", "web-migration")),
+        ("web-1", ("apps/v1", "ReplicaSet", "web-5d4f")),
+    ] {
+        let mut spec = entry(kind, "web")["object"]["spec"].take();
+        if kind == "Job" {
+            spec = json!({"template": {"spec": {"containers": [{"name": "app", "image": "tool"}], "restartPolicy": "Never"}}});
+        }
+        world.apply(&json!({"apiVersion": api_version, "kind": kind, "metadata": {"namespace": "shop", "name": controller}, "spec": spec})).await?;
+        let uid = world
+            .objects(api_version, kind, "shop")
+            .await?
+            .get(controller)
+            .await?
+            .metadata
+            .uid;
+        let owner = json!({"apiVersion": api_version, "kind": kind, "name": controller, "uid": uid, "controller": true});
+        let mut web = pod("web");
+        json_patch::merge(
+            &mut web,
+            &json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"namespace": "shop", "name": name, "ownerReferences": [owner]}}),
+        );
+        world.apply(&web).await?;
+    }
     let container = |state: Value| json!({"containerStatuses": [{"name": "app", "image": "nginx:typo", "imageID": "", "ready": false, "restartCount": 1, "state": state}]});
+    set_status(
+        &world,
+        ("v1", "Pod"),
+        "a-migration",
+        container(json!({"terminated": {"exitCode": 9}})),
+    )
+    .await?;
     set_status(
         &world,
         ("v1", "Pod"),

@@ -4,6 +4,7 @@ mod applications;
 mod case;
 mod comparison;
 mod databases;
+mod drains;
 mod kubelet;
 mod mirror;
 mod precedence;

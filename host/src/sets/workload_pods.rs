@@ -1,0 +1,79 @@
+//! Lists the Pods of a workload. The host reads as the Configurator's account.
+
+use configurator_core::graph::member::MemberKey;
+use configurator_core::graph::pods;
+use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use kube::Client;
+use kube::api::{ApiResource, ListParams};
+use kube::core::{GroupVersionKind, Selector};
+use serde_json::Value;
+
+use crate::objects;
+
+const PAGE_SIZE: u32 = 100;
+
+/// Returns the kind of a member that runs Pods, or is one.
+pub(super) fn resource_of(key: &MemberKey) -> Option<ApiResource> {
+    let (group, kind) = key.group_kind();
+    let is_workload = matches!(
+        (group, kind),
+        (
+            "apps",
+            "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet"
+        ) | ("batch", "Job")
+            | ("", "Pod")
+    );
+    is_workload.then(|| ApiResource::from_gvk(&GroupVersionKind::gvk(group, "v1", kind)))
+}
+
+/// Returns a member, or `None` if it is gone or is no workload.
+pub(super) async fn get_workload(client: &Client, key: &MemberKey) -> kube::Result<Option<Value>> {
+    let Some(resource) = resource_of(key) else {
+        return Ok(None);
+    };
+    objects::get_json(
+        &objects::api_for(client.clone(), &resource, key.namespace()),
+        key.name(),
+    )
+    .await
+}
+
+/// Passes each Pod that the workload controls and that `fields` selects to `visit`, until that returns false.
+pub(super) async fn visit_pods(
+    client: &Client,
+    workload: &Value,
+    fields: &str,
+    mut visit: impl FnMut(Value) -> bool,
+) -> kube::Result<()> {
+    let selector = workload
+        .pointer("/spec/selector")
+        .cloned()
+        .unwrap_or_default();
+    let selector = serde_json::from_value::<LabelSelector>(selector).ok();
+    let Some(selector) = selector.and_then(|selector| Selector::try_from(selector).ok()) else {
+        return Ok(());
+    };
+    let namespace = objects::text(workload, "/metadata/namespace");
+    let api = objects::api_for(client.clone(), &ApiResource::erase::<Pod>(&()), namespace);
+    let mut next = Some(
+        ListParams::default()
+            .labels_from(&selector)
+            .fields(fields)
+            .limit(PAGE_SIZE),
+    );
+    while let Some(params) = next {
+        let page = api.list(&params).await?;
+        next = objects::next_page(params, &page.metadata);
+        let all = page
+            .into_iter()
+            .filter_map(|pod| serde_json::to_value(pod).ok());
+        if !all
+            .filter(|pod| pods::is_pod_of(workload, pod))
+            .all(&mut visit)
+        {
+            break;
+        }
+    }
+    Ok(())
+}
