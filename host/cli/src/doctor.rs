@@ -23,6 +23,7 @@ use crate::cache::CacheFolderArgs;
 use crate::configurators::doubts::{self, Doubts};
 use crate::connection::NamespaceArgs;
 use crate::escape::Escaped;
+use crate::host_pods;
 use crate::manifests::is_current;
 use crate::style::{BAD, GOOD, WAITING};
 
@@ -190,6 +191,16 @@ async fn check_cluster(client: &Client, host_namespace: &str) -> bool {
         & report("resources", with_timeout(check_resources(client)).await)
         & report("permissions", with_timeout(check_permissions(client)).await)
         & check_hosts(client, host_namespace).await;
+    // A replica that waits has no Lease. Another check reports a missing permission.
+    for pod in with_timeout(host_pods::unready(client, host_namespace))
+        .await
+        .unwrap_or_default()
+    {
+        let warning = anyhow!(
+            "the replica {pod} is not ready, which holds up a rollout; if that lasts, read `kubectl logs --namespace {host_namespace} {pod}` and the Pod's Events"
+        );
+        report_optional("hosts", Err(warning));
+    }
     // The hosts may run another release than this program, so a difference is only a warning.
     if let Err(error) = with_timeout(check_definitions(client)).await {
         report_optional("CRDs", Err(error));

@@ -7,6 +7,9 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Api, ListParams};
 use kube::{Client, ResourceExt as _};
 
+/// The label of the Pods of the Helm chart and of the manifests.
+const SELECTOR: &str = "app.kubernetes.io/name=configurator";
+
 /// The Pods of the hosts. The defaults match the Helm chart.
 #[derive(Args)]
 pub struct HostPodsArgs {
@@ -17,7 +20,7 @@ pub struct HostPodsArgs {
     #[arg(
         long,
         value_name = "SELECTOR",
-        default_value = "app.kubernetes.io/name=configurator"
+        default_value = SELECTOR
     )]
     host_selector: String,
     /// Container of the host in each Pod.
@@ -48,4 +51,27 @@ impl HostPodsArgs {
         );
         Ok(pods.iter().map(|pod| pod.name_any()).collect())
     }
+}
+
+/// Returns the names of the hosts' Pods that should serve, and are not ready.
+///
+/// # Errors
+/// Fails if the request fails.
+pub async fn unready(client: &Client, namespace: &str) -> Result<Vec<String>> {
+    let params = ListParams::default()
+        .labels(SELECTOR)
+        .fields("status.phase!=Succeeded,status.phase!=Failed");
+    let pods = Api::<Pod>::namespaced(client.clone(), namespace)
+        .list(&params)
+        .await?;
+    let unready = pods.iter().filter(|pod| {
+        let mut conditions = pod
+            .status
+            .iter()
+            .flat_map(|status| &status.conditions)
+            .flatten();
+        pod.metadata.deletion_timestamp.is_none()
+            && !conditions.any(|one| one.type_ == "Ready" && one.status == "True")
+    });
+    Ok(unready.map(|pod| pod.name_any()).collect())
 }
