@@ -29,6 +29,8 @@ use crate::world::Servers;
 const PROGRAMS_VARIABLE: &str = "TEST_SERVER_PROGRAMS";
 /// The variable in which xtask describes the servers that all tests share.
 const SHARED_VARIABLE: &str = "TEST_SHARED_SERVERS";
+/// The variable that has the command line of a cluster with real Pods.
+const NODE_VARIABLE: &str = "TEST_NODE_COMMAND";
 
 /// The response timeout for an etcd member.
 pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
@@ -342,7 +344,8 @@ impl ControlPlane {
     /// # Errors
     /// Fails if the servers are not built, or one does not start.
     pub async fn start(options: &ControlPlaneOptions) -> Result<Self> {
-        let mut child = Command::new(launcher()?)
+        let mut launcher = Command::new(launcher()?);
+        launcher
             .arg(format!("-kubernetes={}", options.kubernetes))
             .arg(format!("-controllers={}", options.controllers))
             .arg(format!("-kwok={}", options.kwok))
@@ -353,7 +356,26 @@ impl ControlPlane {
             .arg(format!("-postgres={}", options.postgres))
             .arg(format!("-s3={}", options.s3))
             // Benchmarks keep the defaults of the servers, for a fair comparison.
-            .arg(format!("-save-cpu={}", cfg!(debug_assertions)))
+            .arg(format!("-save-cpu={}", cfg!(debug_assertions)));
+        Self::launch(&mut launcher).await
+    }
+
+    /// Starts a cluster that runs real Pods, with etcd, Vault and a registry. Its servers are in a network of their own, so only a command
+    /// that runs through the script `enter` in [`ConnectionInfo::dir`] reaches them.
+    ///
+    /// # Errors
+    /// Fails if the test lacks the need `node`, or a server does not start.
+    pub async fn with_node() -> Result<Self> {
+        let command = env::var(NODE_VARIABLE).with_context(|| {
+            format!("this test needs real Pods, but {NODE_VARIABLE} is unset: run it with `cargo xtask test --full pods`")
+        })?;
+        let command: Vec<String> = serde_json::from_str(&command)?;
+        let (launcher, arguments) = command.split_first().context("the command is empty")?;
+        Self::launch(Command::new(launcher).args(arguments)).await
+    }
+
+    async fn launch(launcher: &mut Command) -> Result<Self> {
+        let mut child = launcher
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             // Use a separate process group, so that only this process receives Ctrl-C.

@@ -21,17 +21,17 @@ const PROGRAMS_VARIABLE: &str = "TEST_SERVER_PROGRAMS";
 /// The variable that describes the running servers that all tests share.
 const SHARED_VARIABLE: &str = "TEST_SHARED_SERVERS";
 
-const KUBERNETES_PACKAGE: Package = Package {
+pub const KUBERNETES_PACKAGE: Package = Package {
     name: "kubernetes-server",
     version: "1.34.3",
     program: "kube-apiserver",
 };
-const VAULT_PACKAGE: Package = Package {
+pub const VAULT_PACKAGE: Package = Package {
     name: "vault",
     version: "2.0.1",
     program: "vault",
 };
-const POSTGRES_PACKAGE: Package = Package {
+pub const POSTGRES_PACKAGE: Package = Package {
     name: "postgresql",
     version: "18.6",
     program: "postgres",
@@ -42,8 +42,9 @@ const SEAWEEDFS_PACKAGE: Package = Package {
     program: "weed",
 };
 
-const LAUNCHER: Program = Program::main("launcher");
-const ETCD: Program = Program::main("controlplane/etcd");
+pub const LAUNCHER: Program = Program::main("launcher");
+pub const ETCD: Program = Program::main("controlplane/etcd");
+pub const REGISTRY: Program = Program::main("registry");
 const KWOK: Program = Program::main("controlplane/kwok");
 /// The API server and the controller manager. They report the version that `go.mod` specifies, because clients compare the server's
 /// version with their own.
@@ -137,6 +138,31 @@ pub struct RunningServers {
 }
 
 impl RunningServers {
+    /// Runs the launcher with the variables that name its programs, and returns when the servers are ready.
+    pub fn start(launcher: &mut Command, programs: Vec<(String, String)>) -> Result<Self> {
+        let mut child = launcher
+            .envs(programs.iter().cloned())
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .context("cannot start the servers")?;
+        let stdout = child
+            .stdout
+            .take()
+            .context("cannot read the output of the servers")?;
+        let mut description = String::new();
+        BufReader::new(stdout).read_line(&mut description)?;
+        ensure!(
+            !description.is_empty(),
+            "the servers did not start: see the output above"
+        );
+        Ok(Self {
+            description,
+            programs,
+            child,
+        })
+    }
+
     /// Returns the environment with which tests share these servers, and start private ones.
     pub fn variables(&self) -> Vec<(String, String)> {
         let mut variables = self.programs.clone();
@@ -145,7 +171,7 @@ impl RunningServers {
     }
 
     /// Keeps the servers running until SIGINT, SIGTERM or SIGHUP, then returns when they have ended and removed their files.
-    fn until_interrupt(mut self) -> Result<()> {
+    pub fn until_interrupt(mut self) -> Result<()> {
         // Servers stop when their input closes, and `Child::wait` closes it, so move the input to the signal thread first.
         let input = self.child.stdin.take();
         let mut signals = Signals::new([SIGINT, SIGTERM, SIGHUP])?;
@@ -182,28 +208,9 @@ impl Servers {
     /// Fails if a server does not start.
     pub fn start(&self, stores: u8) -> Result<RunningServers> {
         eprintln!("controlplane: starting etcd, a Kubernetes control plane and Vault");
-        let mut child = Command::new(&self.launcher)
-            .args(["-kwok", "-stores", &stores.to_string()])
-            .envs(self.variables())
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .spawn()
-            .context("cannot start the servers")?;
-        let stdout = child
-            .stdout
-            .take()
-            .context("cannot read the output of the servers")?;
-        let mut description = String::new();
-        BufReader::new(stdout).read_line(&mut description)?;
-        ensure!(
-            !description.is_empty(),
-            "the servers did not start: see the output above"
-        );
-        Ok(RunningServers {
-            description,
-            programs: self.variables(),
-            child,
-        })
+        let mut launcher = Command::new(&self.launcher);
+        launcher.args(["-kwok", "-stores", &stores.to_string()]);
+        RunningServers::start(&mut launcher, self.variables())
     }
 }
 
@@ -299,7 +306,7 @@ pub fn install_postgres() -> Result<Vec<(String, String)>> {
 /// # Errors
 /// Fails if Go is not installed, or the build fails.
 pub fn build_registry() -> Result<()> {
-    Program::main("registry").build(Optimize::HotPackages)?;
+    REGISTRY.build(Optimize::HotPackages)?;
     Ok(())
 }
 

@@ -1,4 +1,4 @@
-//! Installs the Debian packages that tasks need.
+//! Installs or unpacks the Debian packages that tasks need.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Context as _, Result, ensure};
+use xshell::{Shell, cmd};
 
 static IS_ALLOWED: AtomicBool = AtomicBool::new(false);
 
@@ -55,6 +56,31 @@ pub fn install(packages: &[&str], instructions: &str) -> Result<()> {
             "`apt-get {}` failed.\n{instructions}",
             arguments.join(" ")
         );
+    }
+    Ok(())
+}
+
+/// Downloads packages and unpacks them into a folder. This needs no privileges, and starts no service.
+///
+/// # Errors
+/// Fails if apt does not know a package, or cannot download it.
+pub fn unpack(packages: &[&str], folder: &Path) -> Result<()> {
+    let shell = Shell::new()?;
+    let downloads = shell.create_temp_dir()?;
+    shell.change_dir(downloads.path());
+    if is_allowed() {
+        cmd!(shell, "apt-get update").ignore_stdout().run()?;
+    }
+    cmd!(
+        shell,
+        "apt-get -qq -o APT::Sandbox::User=root download {packages...}"
+    )
+    .run()
+    .context("cannot download the packages; run `apt-get update`, and then this task again")?;
+    for package in shell.read_dir(".")? {
+        cmd!(shell, "dpkg-deb --extract {package} {folder}")
+            .quiet()
+            .run()?;
     }
     Ok(())
 }

@@ -8,7 +8,7 @@ use crate::conda::Package;
 use crate::prerequisites::{KUBECTL, require};
 
 /// A pinned version. The kubectl of a cloud SDK can be a wrapper that starts a second program, which doubles the cost of each call.
-const PACKAGE: Package = Package {
+pub const PACKAGE: Package = Package {
     name: "kubernetes-client",
     version: "1.33.4",
     program: "kubectl",

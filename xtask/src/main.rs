@@ -4,6 +4,7 @@
 
 mod bench;
 mod book;
+mod cluster;
 mod controlplane;
 mod demo;
 mod generate;
@@ -32,6 +33,8 @@ mod helm;
 mod languages;
 mod lint;
 mod metadata;
+mod node;
+mod oci;
 mod packages;
 mod prerequisites;
 mod shared;
@@ -74,6 +77,8 @@ enum Task {
     Bench(bench::Bench),
     /// Start real servers: etcd, a Kubernetes control plane, Vault.
     Controlplane(controlplane::Controlplane),
+    /// Start a cluster with real Pods, and install the hosts in it.
+    Cluster(cluster::Cluster),
     /// Build handler modules to components, and print where they are.
     Guests(guests::Guests),
     #[command(hide = true)]
@@ -95,6 +100,7 @@ fn main() -> ExitCode {
         Task::Release(release) => release.run(),
         Task::Bench(bench) => bench.run(),
         Task::Controlplane(controlplane) => controlplane.run(),
+        Task::Cluster(cluster) => cluster.run(),
         Task::Guests(guests) => guests.run(),
         Task::Measure(measure) => measure.run(),
     };

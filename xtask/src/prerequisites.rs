@@ -14,21 +14,35 @@ pub struct Tool {
     probe: &'static str,
     /// The oldest supported version. Empty if any version works.
     oldest: &'static [u32],
-    /// The names of its Debian packages, separated by spaces.
+    /// The names of its Debian packages, separated by spaces. Empty if Debian has none.
     packages: &'static str,
 }
 
+pub const APT: Tool = Tool::new(
+    "apt-get and dpkg-deb",
+    "apt-get --version && dpkg-deb --version",
+    "apt",
+);
 pub const CC: Tool = Tool::new("a C compiler", "${CC:-cc} --version", "gcc libc6-dev");
 pub const CHROMIUM: Tool = Tool::new("Chromium", "chromium --version", "chromium");
 pub const CURL: Tool = Tool::new("curl", "curl --version", "curl");
 pub const CXX: Tool = Tool::new("a C++ compiler", "${CXX:-c++} --version", "g++");
 pub const GIT: Tool = Tool::new("git", "git --version", "git");
 pub const GO: Tool = Tool::new("Go", "go version", "golang").since(&[1, 26]);
+pub const IP: Tool = Tool::new(
+    "ip",
+    "PATH=/usr/sbin:/usr/bin:/sbin:/bin ip -Version",
+    "iproute2",
+);
 pub const JAVA: Tool = Tool::new("a JDK", "javac -version", "default-jdk-headless").since(&[17]);
 pub const KUBECTL: Tool = Tool::new("kubectl", "kubectl version --client", "kubernetes-client");
 pub const MAVEN: Tool = Tool::new("Maven", "mvn --version", "maven");
+pub const MICROMAMBA: Tool = Tool::new("micromamba", "micromamba --version", "");
+pub const NFT: Tool =
+    Tool::new("nft", "PATH=/usr/sbin:/sbin nft --version", "nftables").since(&[1, 0, 1]);
 pub const NODE: Tool =
     Tool::new("Node.js with npm", "node -v && npm -v", "nodejs npm").since(&[20]);
+pub const NSENTER: Tool = Tool::new("nsenter", "nsenter --version", "util-linux");
 /// The package on conda-forge lacks promtool.
 pub const PROMETHEUS: Tool = Tool::new(
     "Prometheus with promtool",
@@ -44,6 +58,7 @@ pub const PYTHON: Tool = Tool::new(
 .since(&[3, 11]);
 pub const SHELLCHECK: Tool = Tool::new("ShellCheck", "shellcheck --version", "shellcheck");
 pub const SKOPEO: Tool = Tool::new("skopeo", "skopeo --version", "skopeo");
+pub const UIDMAP: Tool = Tool::new("newuidmap", "command -v newuidmap", "uidmap");
 pub const UMOCI: Tool = Tool::new("umoci", "umoci --version", "umoci");
 
 /// Checks the tools. With `--apt`, first installs those that are missing.
@@ -59,7 +74,9 @@ pub fn require(tools: &[Tool]) -> Result<()> {
     if !debian::is_allowed() {
         remedy += " As root on Debian, `--apt` installs Debian's versions.";
     } else if !missing.is_empty() {
-        let packages = missing.iter().flat_map(|tool| tool.packages.split(' '));
+        let packages = missing
+            .iter()
+            .flat_map(|tool| tool.packages.split_whitespace());
         debian::install(&Vec::from_iter(packages), &remedy)?;
     }
     let problems = String::from_iter(missing.iter().filter_map(Tool::problem));

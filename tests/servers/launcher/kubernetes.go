@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"strings"
@@ -27,6 +28,11 @@ rules:
   verbs: [create, update, patch, delete, deletecollection]
 - level: Metadata
 `
+
+const (
+	serviceRange        = "10.0.0.0/24"
+	kubernetesServiceIP = "10.0.0.1"
+)
 
 func (p *plane) startKubernetes(etcd string) error {
 	a := p.authority
@@ -56,18 +62,22 @@ func (p *plane) startKubernetes(etcd string) error {
 		"--etcd-certfile=" + a.path("root.crt"), "--etcd-keyfile=" + a.path("root.key"),
 		// Tests request compaction themselves. By default, the server compacts every five minutes.
 		"--etcd-compaction-interval=0",
-		"--secure-port=" + port, "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1",
+		"--secure-port=" + port, "--bind-address=" + serverIP, "--advertise-address=" + serverIP,
 		"--tls-cert-file=" + a.path("server.crt"), "--tls-private-key-file=" + a.path("server.key"),
 		"--client-ca-file=" + a.path("ca.crt"), "--token-auth-file=" + a.path("tokens.csv"),
 		"--service-account-key-file=" + a.path("sa.key"), "--service-account-signing-key-file=" + a.path("sa.key"),
 		"--service-account-issuer=https://kubernetes.default.svc", "--authorization-mode=RBAC",
-		"--service-cluster-ip-range=10.0.0.0/24", "--disable-admission-plugins=ServiceAccount",
-		// Nearly every cluster sets this flag. No container runs here.
+		"--service-cluster-ip-range=" + serviceRange,
+		// Nearly every cluster sets this flag. Even a node's containers have only the privileges of its user.
 		"--allow-privileged=true",
-		// The Service `kubernetes` cannot have a loopback endpoint.
-		"--endpoint-reconciler-type=none",
 		"--kubelet-certificate-authority=" + a.path("ca.crt"),
 		"--kubelet-client-certificate=" + a.path("server.crt"), "--kubelet-client-key=" + a.path("server.key"),
+	}
+	if p.options.confined != "" {
+		arguments = append(arguments, "--kubelet-preferred-address-types=InternalIP")
+	} else {
+		// The Service `kubernetes` cannot have a loopback endpoint.
+		arguments = append(arguments, "--endpoint-reconciler-type=none", "--disable-admission-plugins=ServiceAccount")
 	}
 	if p.options.audit {
 		arguments = append(arguments, "--audit-policy-file="+a.path("audit-policy.yaml"),
@@ -103,6 +113,17 @@ func (p *plane) startKubernetes(etcd string) error {
 	}
 	// The default ServiceAccount appears once the controllers are running.
 	return manager.await(startupTimeout, p.probe(p.client, url+"/api/v1/namespaces/default/serviceaccounts/default", adminToken))
+}
+
+// callKubernetes sends JSON to the API as its administrator.
+func (p *plane) callKubernetes(method, path, body string) ([]byte, error) {
+	request, err := http.NewRequest(method, p.info.Kubernetes.URL+path, strings.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	request.Header.Set("Authorization", "Bearer "+p.info.Kubernetes.Token)
+	request.Header.Set("Content-Type", "application/json")
+	return send(p.client, request)
 }
 
 func (p *plane) startKwok() error {

@@ -36,6 +36,12 @@ type options struct {
 	postgres    bool
 	s3          bool
 	saveCPU     bool
+	// node is the folder with all programs of a cluster that has a kubelet.
+	node string
+	// images are the images of that node, each as NAME=ARCHIVE.
+	images []string
+	// confined is the plane's folder, if this process runs in the namespaces of a node.
+	confined string
 }
 
 func parseOptions() (options, error) {
@@ -50,7 +56,17 @@ func parseOptions() (options, error) {
 	flag.BoolVar(&o.postgres, "postgres", false, "start PostgreSQL")
 	flag.BoolVar(&o.s3, "s3", false, "start SeaweedFS")
 	flag.BoolVar(&o.saveCPU, "save-cpu", true, "trade memory and durability for CPU time; unfair in a benchmark")
+	flag.StringVar(&o.node, "node", "", "run real Pods, with the programs in this folder")
+	flag.Func("image", "load the image NAME=ARCHIVE into the node", func(image string) error {
+		o.images = append(o.images, image)
+		return nil
+	})
+	flag.StringVar(&o.confined, "confined", "", "for internal use")
 	flag.Parse()
+	if o.node != "" || o.confined != "" {
+		o.programs = programs{Etcd: "etcd", APIServer: "kube-apiserver", ControllerManager: "kube-controller-manager", Vault: "vault", IsPackaged: true}
+		return o, nil
+	}
 	if err := json.Unmarshal([]byte(os.Getenv(programsVariable)), &o.programs); err != nil {
 		return o, fmt.Errorf("cannot read %s: %w; `cargo xtask controlplane --build` prints its value", programsVariable, err)
 	}
@@ -76,6 +92,9 @@ func (o options) environment(home string) []string {
 		"OPTOUT_LICENSE_REPORTING=true",
 		// A library in Vault otherwise looks for the desktop's keyring.
 		"DBUS_SESSION_BUS_ADDRESS=disabled:",
+	}
+	if o.confined != "" {
+		variables = append(variables, "PATH="+os.Getenv("PATH"))
 	}
 	if !o.saveCPU {
 		return variables

@@ -50,7 +50,7 @@ func newAuthority(dir string) (*authority, error) {
 
 func (a *authority) path(name string) string { return filepath.Join(a.dir, name) }
 
-// issue writes NAME.crt and NAME.key. They are valid for a server on loopback, and for a client with this user name and group.
+// issue writes NAME.crt and NAME.key. They are valid for every server, and for a client with this user name and group.
 func (a *authority) issue(name, user, group string) error {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -68,7 +68,7 @@ func (a *authority) issue(name, user, group string) error {
 		KeyUsage:     x509.KeyUsageDigitalSignature,
 		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 		DNSNames:     []string{"localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc"},
-		IPAddresses:  []net.IP{net.IPv4(127, 0, 0, 1)},
+		IPAddresses:  []net.IP{net.ParseIP(serverIP), net.ParseIP(kubernetesServiceIP)},
 	}
 	if group != "" {
 		template.Subject.Organization = []string{group}

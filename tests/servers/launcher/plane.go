@@ -28,6 +28,8 @@ type plane struct {
 	info       connectionInfo
 	// leftovers are the files that servers create outside the folder.
 	leftovers []string
+	// registryInput keeps the registry of a node running.
+	registryInput *os.File
 }
 
 // connectionInfo holds the connection details for clients. The program prints it as one line of JSON. The fields of a server that
@@ -65,10 +67,18 @@ type vault struct {
 	Audit   string `json:"audit"`
 }
 
+// serverIP is the address of all servers. Only a node changes it, inside its own network.
+var serverIP = "127.0.0.1"
+
 // startupTimeout limits the startup of a server. It allows for a machine that is also compiling.
 const startupTimeout = 3 * time.Minute
 
 func newPlane(dir string, o options) (*plane, error) {
+	if o.confined != "" {
+		if err := prepareNamespaces(dir); err != nil {
+			return nil, err
+		}
+	}
 	a, err := newAuthority(dir)
 	if err != nil {
 		return nil, err
@@ -139,6 +149,11 @@ func (p *plane) start() error {
 	}
 	if p.options.kubernetes {
 		if err := p.startKubernetes(etcd[0]); err != nil {
+			return err
+		}
+	}
+	if p.options.confined != "" {
+		if err := p.startNode(); err != nil {
 			return err
 		}
 	}
@@ -247,10 +262,10 @@ func freePort() int {
 	return int(netip.MustParseAddrPort(freeAddress()).Port())
 }
 
-// freeAddress returns an unused loopback address. Its port is below the ephemeral range, so it stays free while its server is down.
+// freeAddress returns an unused address for a server. Its port is below the ephemeral range, so it stays free while its server is down.
 func freeAddress() string {
 	for {
-		address := fmt.Sprintf("127.0.0.1:%d", 15000+rand.IntN(15000))
+		address := fmt.Sprintf("%s:%d", serverIP, 15000+rand.IntN(15000))
 		reservation, err := net.ListenPacket("udp", address)
 		if err != nil {
 			continue

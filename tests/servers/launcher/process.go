@@ -16,6 +16,8 @@ type process struct {
 	argv []string
 	env  []string
 	log  string
+	// input is the standard input, if the server needs one.
+	input *os.File
 	// killSignal ends the server at once.
 	killSignal syscall.Signal
 
@@ -49,6 +51,9 @@ func (p *process) start() error {
 	defer log.Close()
 	command := exec.Command(p.argv[0], p.argv[1:]...)
 	command.Stdout, command.Stderr = log, log
+	if p.input != nil {
+		command.Stdin = p.input
+	}
 	// The Kubernetes program that is built from source selects its server by this name.
 	command.Args[0] = p.name
 	command.Env, command.SysProcAttr = p.env, &attributes

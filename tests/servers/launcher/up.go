@@ -27,23 +27,8 @@ type response struct {
 }
 
 // up starts the servers and executes commands until standard input closes, which also happens if the parent dies.
-// It then stops all servers and removes their files.
-func up() error {
-	o, err := parseOptions()
-	if err != nil {
-		return err
-	}
-	sweep()
-	dir, err := os.MkdirTemp("", folderPrefix)
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	folderLock, err := lockFolder(dir)
-	if err != nil {
-		return err
-	}
-	defer folderLock.Close()
+// It then stops all servers.
+func up(dir string, o options) error {
 	p, err := newPlane(dir, o)
 	if err != nil {
 		return err
@@ -158,7 +143,7 @@ func sweep() {
 			continue
 		}
 		if lock(file) == nil {
-			os.RemoveAll(dir)
+			removeFolder(dir)
 		}
 		file.Close()
 	}

@@ -27,6 +27,7 @@ mod faults;
 mod foreign_clients;
 mod incidents;
 mod manifests;
+mod pods;
 mod registry;
 mod samples;
 mod savings;

@@ -3,9 +3,9 @@
 use anyhow::{Result, ensure};
 use xshell::cmd;
 
-use super::staging::TIMESTAMP;
 use super::{Staging, VERSION};
 use crate::helm;
+use crate::oci::TIMESTAMP;
 
 const SOURCES: &str = "deploy/helm/configurator";
 

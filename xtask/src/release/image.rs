@@ -1,12 +1,12 @@
-//! The OCI image. umoci builds it without a daemon or a base image, and skopeo verifies it.
+//! The OCI image. skopeo verifies it.
 
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
 use xshell::cmd;
 
-use super::staging::TIMESTAMP;
 use super::{Staging, VERSION, licenses, modules, smoke_test};
+use crate::oci::{self, TIMESTAMP};
 
 /// The public certificate authorities. The bundle in `/etc/ssl` would also contain the private ones of the build machine.
 const AUTHORITIES: &str = "/usr/share/ca-certificates/mozilla";
@@ -26,34 +26,33 @@ CMD {{printf "%q" .Config.Cmd}}"#;
 
 /// Builds and verifies the image archive.
 pub fn build(staging: &Staging, program: &Path, modules: &[PathBuf]) -> Result<()> {
-    let shell = &staging.shell;
-    let layer = layer(staging, program, modules)?;
-    let layout = staging.scratch.join("image");
-    let image = format!("--image={}:{VERSION}", layout.display());
-    let created = cmd!(shell, "date --utc --date=@{TIMESTAMP} +%FT%TZ").read()?;
-    cmd!(shell, "umoci init --layout {layout}").run()?;
-    cmd!(shell, "umoci new {image}").run()?;
-    cmd!(
-        shell,
-        "umoci raw add-layer {image} --history.created={created} {layer}"
-    )
-    .run()?;
-    cmd!(
-        shell,
-        "umoci config {image} --no-history --created={created}
-            --config.user=65532:65532 --config.workingdir=/home/nonroot --config.env=PATH=/usr/local/bin
-            --config.entrypoint=/usr/local/bin/configurator --config.cmd=run --config.exposedports=9090/tcp
-            --config.label=org.opencontainers.image.version={VERSION}"
-    )
-    .run()?;
-    cmd!(shell, "umoci gc --layout {layout}").run()?;
-    let archive = staging.artifact("oci.tar");
-    let members = ["oci-layout", "index.json", "blobs"];
-    staging.tar(&archive, &layout).args(members).run()?;
-    verify(staging, &archive)?;
+    verify(staging, &assemble(staging, program, modules)?)?;
+    let image = format!("--image={}:{VERSION}", layout(staging).display());
     let bundle = staging.scratch.join("bundle");
-    cmd!(shell, "umoci unpack --rootless {image} {bundle}").run()?;
+    cmd!(staging.shell, "umoci unpack --rootless {image} {bundle}").run()?;
     smoke_test::run(staging, &bundle.join("rootfs/usr/local/bin/configurator"))
+}
+
+/// Builds the image archive, and returns its path.
+pub fn assemble(staging: &Staging, program: &Path, modules: &[PathBuf]) -> Result<PathBuf> {
+    let (layer, layout) = (layer(staging, program, modules)?, layout(staging));
+    let config = [
+        "--config.user=65532:65532",
+        "--config.workingdir=/home/nonroot",
+        "--config.env=PATH=/usr/local/bin",
+        "--config.entrypoint=/usr/local/bin/configurator",
+        "--config.cmd=run",
+        "--config.exposedports=9090/tcp",
+        &format!("--config.label=org.opencontainers.image.version={VERSION}"),
+    ];
+    oci::create(&staging.shell, &layout, VERSION, &layer, &config)?;
+    let archive = staging.artifact("oci.tar");
+    staging.tar(&archive, &layout).args(oci::MEMBERS).run()?;
+    Ok(archive)
+}
+
+fn layout(staging: &Staging) -> PathBuf {
+    staging.scratch.join("image")
 }
 
 /// Archives the file system of the image, and returns the archive's path.
@@ -71,10 +70,13 @@ fn layer(staging: &Staging, program: &Path, modules: &[PathBuf]) -> Result<PathB
         shell.write_file(root.join(file), content)?;
     }
     shell.create_dir(root.join("home"))?;
+    // Only the debug program of a rehearsal has any.
+    oci::copy_libraries(shell, program, &root)?;
+    let folders = shell.read_dir(&root)?;
     let layer = staging.scratch.join("layer.tar");
     staging
         .tar(&layer, &root)
-        .args(["etc", "home", "usr"])
+        .args(folders.iter().filter_map(|folder| folder.file_name()))
         .run()?;
     for (folder, owner, mode) in [("home/nonroot", "65532", "00700"), ("tmp", "0", "01777")] {
         shell.create_dir(root.join(folder))?;
@@ -83,6 +85,7 @@ fn layer(staging: &Staging, program: &Path, modules: &[PathBuf]) -> Result<PathB
             "tar --append --file {layer} --mtime=@{TIMESTAMP} --numeric-owner
                 --owner={owner} --group={owner} --mode={mode} --directory {root} {folder}"
         )
+        .quiet()
         .run()?;
     }
     Ok(layer)

@@ -52,6 +52,13 @@ pub fn rehearse_archive() -> Result<()> {
     archive::build(&staging, &program, &modules::build(&program, true)?)
 }
 
+/// Builds the image of a rehearsal, for a cluster with real Pods. Returns its archive.
+pub fn debug_image() -> Result<PathBuf> {
+    let staging = Staging::named("debug-image", None, true)?;
+    let program = program::strip(&staging, &cache::target()?.join("debug/configurator"))?;
+    image::assemble(&staging, &program, &modules::build(&program, true)?)
+}
+
 impl Release {
     /// Returns the release that the full tier runs after the tests.
     pub fn rehearsal() -> Self {

@@ -7,10 +7,8 @@ use anyhow::{Result, ensure};
 use xshell::{Cmd, Shell, cmd};
 
 use super::VERSION;
+use crate::oci::TIMESTAMP;
 use crate::{cache, cargo};
-
-/// The timestamp of all archived files, 2000-01-01. A constant makes archives depend only on their content.
-pub const TIMESTAMP: &str = "946684800";
 
 /// A release in progress.
 pub struct Staging {
@@ -27,9 +25,14 @@ pub struct Staging {
 impl Staging {
     /// Clears the scratch folder and creates the output folder. Fails if the output folder has content.
     pub fn new(output: Option<&Path>, is_rehearsal: bool) -> Result<Self> {
+        let name = if is_rehearsal { "rehearsal" } else { "dist" };
+        Self::named(name, output, is_rehearsal)
+    }
+
+    /// Like [`new`](Self::new), in this subfolder of the target folder.
+    pub fn named(name: &str, output: Option<&Path>, is_rehearsal: bool) -> Result<Self> {
         let shell = Shell::new()?;
         shell.change_dir(cargo::workspace());
-        let name = if is_rehearsal { "rehearsal" } else { "dist" };
         // Cargo keeps the builds of the profile `dist` in the same folder, so only these two subfolders are cleared.
         let folder = shell.current_dir().join(cache::target()?).join(name);
         let (scratch, artifacts) = (folder.join("staging"), folder.join("artifacts"));
@@ -72,6 +75,7 @@ impl Staging {
             .args(is_compressed.then(|| format!("--use-compress-program=gzip -n --{level}")))
             .arg("--directory")
             .arg(folder)
+            .quiet()
     }
 
     /// Writes and verifies `SHA256SUMS` for all artifacts.

@@ -5,6 +5,7 @@ use std::process::Command;
 
 use serde::Deserialize;
 
+use crate::node;
 use crate::prerequisites::{CHROMIUM, CURL, GIT, GO, JAVA, MAVEN, NODE, PROMETHEUS, PYTHON, Tool};
 
 /// A set of tests. Each tier includes the tiers before it.
@@ -49,6 +50,7 @@ pub enum Need {
     Release,
     Charts,
     Postgres,
+    Node,
 }
 
 impl Need {
@@ -70,7 +72,8 @@ impl Need {
             | Self::Clients
             | Self::Release
             | Self::Charts
-            | Self::Postgres => Tier::Full,
+            | Self::Postgres
+            | Self::Node => Tier::Full,
         }
     }
 
@@ -80,6 +83,7 @@ impl Need {
             Self::Data => "CONFIGURATOR_TEST_DATA (see tests/tiers/README.md)",
             Self::Charts => "CONFIGURATOR_TEST_CHARTS (see tests/tiers/README.md)",
             Self::Postgres => "PostgreSQL and SeaweedFS, which need micromamba",
+            Self::Node => "a cluster with real Pods",
             Self::Linux => "Linux",
             Self::Mount => "permission to mount a file system",
             Self::Tools => "kubectl, Helm or other tools",
@@ -110,6 +114,7 @@ impl Need {
             Self::Clients => &[GO, JAVA, MAVEN, PYTHON],
             Self::Release => &[GIT],
             Self::Postgres => &[CURL],
+            Self::Node => &node::TOOLS,
         }
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::env;
 use std::hash::{BuildHasher as _, RandomState};
+use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, ensure};
 use configurator_tiers::{DATA, FULL, SEED};
@@ -11,10 +12,13 @@ use super::need::{Need, Tier};
 use crate::controlplane::{self, Servers};
 use crate::go::Optimize;
 use crate::stages::Stages;
-use crate::{chainsaw, compat, guests, helm, kubectl, languages, registry_tools, release};
+use crate::{chainsaw, compat, guests, helm, kubectl, languages, node, registry_tools, release};
 
 /// The paths that the folder of third-party manifests must contain.
 const MANIFESTS: [&str; 2] = ["online-boutique.yaml", "kube-prometheus/manifests"];
+
+/// The variable that names the image of a release, for the tests with real Pods.
+const IMAGE: &str = "CONFIGURATOR_TEST_IMAGE";
 
 /// Returns the variables that set the counts, the seed and the data of a tier.
 pub fn variables(tier: Tier) -> Result<Vec<(String, String)>> {
@@ -101,6 +105,9 @@ pub fn prepare(
     if needs.contains(&Need::Postgres) {
         variables.extend(stages.run("PostgreSQL", controlplane::install_postgres)?);
     }
+    if needs.contains(&Need::Node) {
+        variables.extend(stages.run("node", install_node)?);
+    }
     if !needs.contains(&Need::Servers) && !needs.contains(&Need::Upstream) {
         return Ok(None);
     }
@@ -112,4 +119,15 @@ pub fn prepare(
             None => controlplane::packaged()?,
         }))
     })
+}
+
+/// Returns the variables with which a test starts a cluster with real Pods.
+fn install_node() -> Result<[(String, String); 2]> {
+    let image = env::var_os(IMAGE).map(PathBuf::from);
+    let command = serde_json::to_string(&node::install(image.as_deref())?)?;
+    let postgres = node::postgres_image()?.display().to_string();
+    Ok([
+        ("TEST_NODE_COMMAND".into(), command),
+        ("TEST_POSTGRES_IMAGE".into(), postgres),
+    ])
 }

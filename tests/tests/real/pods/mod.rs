@@ -1,0 +1,11 @@
+//! The hosts in real Pods, with the Helm chart and the printed roles, and workloads in real containers.
+
+mod causes;
+mod confinement;
+mod containers;
+mod node;
+mod postgres;
+mod prunes;
+mod tutorials;
+mod twins;
+mod webhooks;
