@@ -15,12 +15,24 @@ use crate::conda::Package;
 use crate::controlplane::{ETCD, KUBERNETES_PACKAGE, LAUNCHER, REGISTRY, VAULT_PACKAGE};
 use crate::go::Optimize;
 use crate::prerequisites::{
-    APT, GO, IP, MICROMAMBA, NFT, NODE, NSENTER, PYTHON, Tool, UIDMAP, UMOCI, require,
+    APT, GO, IP, MICROMAMBA, NFT, NODE, NSENTER, PYTHON, Tool, UIDMAP, UMOCI, USER_NAMESPACES,
+    require,
 };
 use crate::{cache, debian, helm, kubectl, release};
 
 /// The programs that the user must provide.
-pub const TOOLS: [Tool; 9] = [APT, GO, IP, MICROMAMBA, NFT, NODE, NSENTER, PYTHON, UMOCI];
+pub const TOOLS: [Tool; 10] = [
+    APT,
+    GO,
+    IP,
+    MICROMAMBA,
+    NFT,
+    NODE,
+    NSENTER,
+    PYTHON,
+    UMOCI,
+    USER_NAMESPACES,
+];
 /// The address of the node's registry, inside the cluster's network.
 pub const REGISTRY_ADDRESS: &str = "10.200.0.1";
 

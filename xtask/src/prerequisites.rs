@@ -59,6 +59,11 @@ pub const PYTHON: Tool = Tool::new(
 pub const SHELLCHECK: Tool = Tool::new("ShellCheck", "shellcheck --version", "shellcheck");
 pub const SKOPEO: Tool = Tool::new("skopeo", "skopeo --version", "skopeo");
 pub const UIDMAP: Tool = Tool::new("newuidmap", "command -v newuidmap", "uidmap");
+pub const USER_NAMESPACES: Tool = Tool::new(
+    "unshare, and permission to create user namespaces",
+    "unshare --map-root-user --net true",
+    "util-linux",
+);
 pub const UMOCI: Tool = Tool::new("umoci", "umoci --version", "umoci");
 
 /// Checks the tools. With `--apt`, first installs those that are missing.

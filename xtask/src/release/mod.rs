@@ -54,9 +54,14 @@ pub fn rehearse_archive() -> Result<()> {
 
 /// Builds the image of a rehearsal, for a cluster with real Pods. Returns its archive.
 pub fn debug_image() -> Result<PathBuf> {
+    let _lock = cache::lock("debug-image")?;
     let staging = Staging::named("debug-image", None, true)?;
     let program = program::strip(&staging, &cache::target()?.join("debug/configurator"))?;
-    image::assemble(&staging, &program, &modules::build(&program, true)?)
+    let archive = image::assemble(&staging, &program, &modules::build(&program, true)?)?;
+    // The tests of another task may load the image at any time, so replace it in one step.
+    let image = staging.output.with_extension("oci.tar");
+    std::fs::rename(archive, &image)?;
+    Ok(image)
 }
 
 impl Release {

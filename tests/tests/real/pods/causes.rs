@@ -74,6 +74,8 @@ const CASES: &[Case] = &[
     same("variable", "Deployment", "container: {envFrom: [{secretRef: {name: absent}}]}",
         r#"CreateContainerConfigError: the Pod variable-* cannot start the container main: secret "absent" not found"#).but("Ready", "Secret"),
     same("account", "StatefulSet", "pod: {serviceAccountName: absent}", r#"serviceaccount "absent" not found"#).but("Ready", "ServiceAccount"),
+    same("class", "StatefulSet", "spec: {volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: absent, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]}",
+        "pod has unbound immediate PersistentVolumeClaims. not found").but("Ready", "StorageClass"),
     same("cpu", "Deployment", "container: {resources: {requests: {cpu: '500'}}}",
         "Preemption is not helpful for scheduling.").but("Ready", "CPU"),
     same("selector", "Deployment", "pod: {nodeSelector: {disk: absent}}", "Preemption is not helpful for scheduling.")

@@ -82,6 +82,7 @@ fn follow(node: &Node) -> Result<()> {
 /// A policy that forbids a running operator holds up the rollout, and `doctor` says so.
 fn check_a_waiting_replica(node: &Node) -> Result<()> {
     let shell = &node.shell;
+    shell.run("kubectl rollout status deployment/configurator --namespace configurator")?;
     shell.run(r#"helm upgrade configurator "$CHART" --namespace configurator --reuse-values --set policy.modules.source=false"#)?;
     let report = shell.until_prints("configurator doctor", "holds up a rollout")?;
     shell.until_prints(
