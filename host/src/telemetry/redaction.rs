@@ -7,6 +7,7 @@ mod finder;
 mod gate;
 mod jobs;
 mod matcher;
+mod parts;
 mod presumption;
 mod sources;
 
@@ -22,7 +23,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 pub(crate) use self::encodings::{base64_encodings, encodings, is_encoded, is_padding, trimmed};
-use self::encodings::{has_lines, lines_of};
 pub(crate) use self::finder::Finder;
 pub(crate) use self::gate::{Redact, Redacted};
 use self::matcher::{CUT, Matcher, SHORT_TEXT};
@@ -52,16 +52,16 @@ pub(crate) enum Reach {
 }
 
 /// Replaces the secrets of one run with [`REDACTED`]. It matches every string of at least [`MIN_LENGTH`] bytes in a secret's value:
-/// verbatim, escaped, and in base64. In messages, it also matches each line of such a string. Its cost is linear in the secrets and the
-/// texts. Without secrets it costs nothing.
+/// verbatim, escaped, and in base64. In messages, it also matches the lines of such a string, and excerpts of a long token. Its cost is
+/// linear in the secrets and the texts. Without secrets it costs nothing.
 #[derive(Clone, Default)]
 pub struct Redactor {
     /// The secrets of each reach.
     secrets: [BTreeSet<Arc<str>>; 4],
     /// The bytes of all secrets.
     size: usize,
-    /// True if a secret has several lines.
-    has_lines: bool,
+    /// True if a secret has [parts](parts::parts_of).
+    has_parts: bool,
     /// The matchers of each reach, for short and for long texts. The redactor builds each on first use.
     matchers: [[OnceLock<Arc<Matcher>>; 2]; 4],
 }
@@ -163,7 +163,7 @@ impl Redactor {
             && secrets.is_some_and(|secrets| secrets.insert(secret.into()));
         if is_new {
             self.size += secret.len();
-            self.has_lines |= has_lines(secret);
+            self.has_parts |= parts::has_parts(secret);
             self.matchers = Default::default();
         }
         is_new
@@ -256,7 +256,7 @@ impl Redactor {
             (&self.secrets, &self.matchers);
         // Places with the same secrets share their matchers.
         let [short, long] = match place {
-            Reach::Messages if !common.is_empty() || self.has_lines => messages,
+            Reach::Messages if !common.is_empty() || self.has_parts => messages,
             Reach::Messages | Reach::Statuses if !words.is_empty() => statuses,
             Reach::Messages | Reach::Statuses | Reach::Names if !presumed.is_empty() => names,
             _ => data,
@@ -272,18 +272,11 @@ impl Redactor {
             let words = words.map(ToString::to_string).collect();
             let secrets = self.secrets.iter().skip(first.max(first_exact)).flatten();
             let start_of = |text| str::split_at(text, str::ceil_char_boundary(text, limit)).0;
-            // A status or a record may hold a certificate that shares lines with a secret, and programs need it whole.
-            let files = self
-                .secrets
-                .iter()
-                .flatten()
-                .filter(|_| place == Reach::Messages);
-            let lines = files.flat_map(|secret| lines_of(secret)).map(start_of);
+            let whole = self.secrets.iter().skip(first).flatten();
             Arc::new(Matcher::new(
                 words,
                 secrets.map(|secret| start_of(secret)),
-                // A plain line, such as `kind: Config`, is also a part of many public texts.
-                lines.map(|line| (line, presumption::odd_parts(line).next().is_none())),
+                whole.flat_map(|secret| parts::parts_of(secret, place)),
             ))
         })
     }

@@ -10,8 +10,6 @@ use serde_json::Value;
 
 use super::MIN_LENGTH;
 
-const LINE_ENDS: [char; 2] = ['\n', '\r'];
-
 /// Returns the encodings of a text of at least [`MIN_LENGTH`] bytes: its [`escapes`], and base64.
 /// Every text yields the same number of encodings, in the same order.
 pub(crate) fn encodings(text: &str) -> Vec<Rc<str>> {
@@ -28,10 +26,9 @@ pub(super) fn escapes(text: &str) -> Vec<Rc<str>> {
         distinct.insert(form.clone());
         form
     };
-    let plain = json(text);
+    let (plain, latin1) = (json(text), latin1(text.as_bytes()));
     let [python, python_apostrophes] = python_quoted(text, is_printable);
-    let [bytes, bytes_apostrophes] =
-        python_quoted(&String::from_iter(text.bytes().map(char::from)), |_| false);
+    let [bytes, bytes_apostrophes] = python_quoted(&latin1, |_| false);
     let [ascii, ascii_apostrophes] = python_quoted(text, |_| false);
     let once = [
         // Python's JSON escapes all non-ASCII characters.
@@ -53,6 +50,8 @@ pub(super) fn escapes(text: &str) -> Vec<Rc<str>> {
         go_quoted(&go_json(&plain)),
         ascii,
         ascii_apostrophes,
+        json(&latin1),
+        latin1,
     ];
     let mut forms = Vec::from(others.map(&mut shared));
     forms.extend_from_slice(&once);
@@ -74,17 +73,9 @@ pub(super) fn escapes(text: &str) -> Vec<Rc<str>> {
     forms
 }
 
-/// Returns the lines of a text that has several, without their indentation. A short line, such as `}`, is no secret.
-pub(super) fn lines_of(text: &str) -> impl Iterator<Item = &str> {
-    let lines = has_lines(text)
-        .then(|| text.split(LINE_ENDS))
-        .into_iter()
-        .flatten();
-    lines.map(trimmed).filter(|line| line.len() >= MIN_LENGTH)
-}
-
-pub(super) fn has_lines(text: &str) -> bool {
-    trimmed(text).contains(LINE_ENDS)
+/// Returns a text with one character for each byte, as JavaScript's `atob` does. Python escapes it in the same way as the bytes.
+pub(super) fn latin1(bytes: &[u8]) -> String {
+    String::from_iter(bytes.iter().copied().map(char::from))
 }
 
 /// Returns whether a text has only the characters of base64 and a few separators. No format escapes them.

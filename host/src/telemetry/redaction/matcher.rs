@@ -20,22 +20,33 @@ pub(super) const SHORT_TEXT: usize = 1 << 10;
 /// The number of bytes that identify a secret whose end is cut off.
 pub(super) const HEAD: usize = 8;
 
+/// A part of a secret.
+pub(super) enum Part<'a> {
+    /// A line that looks random. It matches anywhere.
+    Line(&'a str),
+    /// A line such as `kind: Config`, which is also a part of many public texts. It matches like a word.
+    Phrase(&'a str),
+    /// A piece of a long token. It hides the whole token in which it occurs, so the result tells nothing about the bytes beside it.
+    Piece(&'a str),
+}
+
 /// The encodings of some secrets.
 pub(super) struct Matcher {
     pub(super) finder: Finder,
     /// The secrets that match only as whole words, and never in the name of a field.
     pub(super) words: Finder,
+    pieces: Finder,
     longest: usize,
     /// The length of the longest needle with each head.
     heads: OnceLock<HashMap<[u8; HEAD], usize>>,
 }
 
 impl Matcher {
-    /// Creates a matcher for words, for secrets that match anywhere, and for the lines of secrets. A line with the flag is like a word.
+    /// Creates a matcher for words, for secrets that match anywhere, and for parts of secrets.
     pub(super) fn new<'a>(
         mut words: BTreeSet<String>,
         secrets: impl Iterator<Item = &'a str>,
-        lines: impl Iterator<Item = (&'a str, bool)>,
+        parts: impl Iterator<Item = Part<'a>>,
     ) -> Self {
         let mut needles = BTreeSet::new();
         for word in &words {
@@ -47,15 +58,20 @@ impl Matcher {
             needles.extend(distinct_escapes(secret));
             needles.extend(base64_encodings(secret.as_bytes()));
         }
-        for (line, is_plain) in lines {
+        let mut pieces = BTreeSet::new();
+        for part in parts {
             pause_if_due();
-            let known = if is_plain { &mut words } else { &mut needles };
-            known.extend(distinct_escapes(line));
+            match part {
+                Part::Line(line) => needles.extend(distinct_escapes(line)),
+                Part::Phrase(line) => words.extend(distinct_escapes(line)),
+                Part::Piece(piece) => _ = pieces.insert(piece.to_owned()),
+            }
         }
         Self {
             longest: needles.iter().map(String::len).max().unwrap_or_default(),
             finder: Finder::new(needles),
             words: Finder::new(words),
+            pieces: Finder::new(pieces),
             heads: OnceLock::new(),
         }
     }
@@ -147,7 +163,32 @@ impl Filter<'_> {
         all.sort_by_key(|range| range.end);
         let mut ranges = Vec::new();
         all.into_iter().for_each(|range| join(&mut ranges, range));
-        replaced(text, ranges)
+        self.without_pieces(replaced(text, ranges))
+    }
+
+    /// Redacts each token that still has a piece of a secret.
+    fn without_pieces(&self, text: String) -> String {
+        let pieces = &self.matcher.pieces;
+        if !pieces.is_match(text.as_bytes()) {
+            return text;
+        }
+        let spared = pieces.occurring(self.visible);
+        let tokens = text.split_inclusive(|character| !is_in_token(character));
+        String::from_iter(tokens.flat_map(|token| {
+            let (token, end) = token.split_at(
+                token
+                    .trim_end_matches(|character| !is_in_token(character))
+                    .len(),
+            );
+            [
+                if pieces.occurring(token).is_subset(&spared) {
+                    token
+                } else {
+                    REDACTED
+                },
+                end,
+            ]
+        }))
     }
 
     /// Redacts whole secrets.
@@ -201,6 +242,11 @@ impl Filter<'_> {
         });
         ranges
     }
+}
+
+/// Returns whether a character can be a part of a key or a token.
+pub(super) fn is_in_token(character: char) -> bool {
+    character.is_ascii_alphanumeric() || "+/-_".contains(character)
 }
 
 fn distinct_escapes(text: &str) -> Vec<String> {

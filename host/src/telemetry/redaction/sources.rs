@@ -15,9 +15,10 @@ use memchr::memmem::Finder;
 use serde_json::{Value, json};
 
 use super::echoes::repeated_lines;
+use super::encodings::latin1;
 use super::matcher::CUT;
 use super::presumption::{is_credential, is_word, reach_of};
-use super::{Reach, Redactor, commands, for_each_text, trimmed};
+use super::{MAX_MESSAGE, Reach, Redactor, commands, for_each_text, trimmed};
 use crate::objects::text;
 
 /// The number of notes that a machine keeps. A machine may get a new token in each entry.
@@ -386,7 +387,7 @@ fn collect_secret(secret: &Value, found: &mut Found) {
     }
 }
 
-/// Returns the keys and the values of a Secret. A binary value stays in base64.
+/// Returns the keys and the values of a Secret. A binary value comes twice: in base64, and as much of its [`latin1`] as a message holds.
 fn values_of(secret: &Value) -> impl Iterator<Item = (&str, String)> {
     let fields = |name: &str| {
         let fields = secret
@@ -396,9 +397,22 @@ fn values_of(secret: &Value) -> impl Iterator<Item = (&str, String)> {
             .flatten();
         fields.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?.to_owned())))
     };
-    let decode = |value: &str| String::from_utf8(STANDARD.decode(value).ok()?).ok();
+    let decode = |value: String| match STANDARD.decode(&value).map(String::from_utf8) {
+        Ok(Ok(text)) => vec![text],
+        Ok(Err(binary)) => vec![
+            value,
+            latin1(
+                binary
+                    .as_bytes()
+                    .chunks(MAX_MESSAGE)
+                    .next()
+                    .unwrap_or_default(),
+            ),
+        ],
+        Err(_) => vec![value],
+    };
     fields("data")
-        .map(move |(key, value)| (key, decode(&value).unwrap_or(value)))
+        .flat_map(move |(key, value)| decode(value).into_iter().map(move |form| (key, form)))
         .chain(fields("stringData"))
 }
 

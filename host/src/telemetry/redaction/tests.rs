@@ -158,19 +158,53 @@ fn each_form_of_pythons_repr_is_redacted() {
 #[test]
 fn messages_hide_each_line_of_a_secret_except_the_short_ones() {
     let redactor = knowing(json!(
-        "kind: Config\r\nusers: {\r\n  pin: \"swordfish\"\n  Wk29sLq0Zx7\n}\n"
+        "kind: Config\r\ncontexts:\nusers: {\r\n  pin: \"swordfish\"\n  Wk29sLq0Zx7\n}\n"
     ));
     for (text, expected) in [
         ("3: pin: \"swordfish\"", "3: [redacted]"),
         (r#"["  pin: \"swordfish\""]"#, r#"["  [redacted]"]"#),
         ("-Wk29sLq0Zx7", "-[redacted]"),
         ("} kind: ConfigMap", "} kind: ConfigMap"),
+        ("contexts: is invalid", "contexts: is invalid"),
     ] {
         assert_eq!(redactor.redact(text), expected);
     }
     assert_eq!(
         redactor.text(Reach::Statuses, "kind: Config", ""),
         "kind: Config"
+    );
+}
+
+#[test]
+fn a_message_hides_an_excerpt_of_a_long_token_and_a_status_only_the_lines_of_a_key() {
+    const TOKEN: &str = "ghp_Wk29sLq0Zx7Tb81mVc4Ye6Ru3Ni5Oa0PdHf";
+    let pem =
+        |kind: &str, body: &str| format!("-----BEGIN {kind}-----\n{body}\n-----END {kind}-----\n");
+    let redactor = knowing(json!([
+        TOKEN,
+        pem("CERTIFICATE", "MIIBx7Kq92mZ") + &pem("EC PRIVATE KEY", "MHcCAQ7Zx9Lq")
+    ]));
+    for excerpt in [&TOKEN[..20], &TOKEN[5..30]] {
+        assert_eq!(
+            redactor.redact(&format!("invalid literal: '{excerpt}")),
+            "invalid literal: '[redacted]"
+        );
+        assert_eq!(redactor.text(Reach::Statuses, excerpt, ""), excerpt);
+    }
+    assert_eq!(redactor.redact(&format!("id-{TOKEN}-1")), "id-[redacted]-1");
+    assert_eq!(
+        redactor.value(Reach::Statuses, json!(["MIIBx7Kq92mZ", "MHcCAQ7Zx9Lq"]), ""),
+        json!(["MIIBx7Kq92mZ", REDACTED])
+    );
+}
+
+#[test]
+fn a_value_is_redacted_as_bytes_and_after_atob() {
+    let mut redactor = Redactor::default();
+    redactor.learn_secret(&json!({"data": {"binary": "a2V5/wCcYWLi", "text": "cMOkc3N3w7ZyZA=="}}));
+    assert_eq!(
+        redactor.redact(r"b'key\xff\x00\x9cab\xe2' pÃ¤sswÃ¶rd"),
+        "b'[redacted]' [redacted]"
     );
 }
 
@@ -261,7 +295,7 @@ fn each_source_gives_its_values_a_reach_that_a_note_preserves() {
         ]),
         None
     );
-    expect![[r#"[{}, {"swordfish"}, {"////////", "123456", "header1", "hunter22", "inner1", "listed1", "login1", "patch1", "pg://a:b@db", "token1", "{\"auth\":\"inner1\",\"x\":\"other1\"}"}, {}]"#]]
+    expect![[r#"[{}, {"swordfish"}, {"////////", "123456", "header1", "hunter22", "inner1", "listed1", "login1", "patch1", "pg://a:b@db", "token1", "{\"auth\":\"inner1\",\"x\":\"other1\"}", "ÿÿÿÿÿÿ"}, {}]"#]]
         .assert_eq(&format!("{:?}", later.secrets));
 }
 

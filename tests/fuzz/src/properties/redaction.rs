@@ -10,7 +10,6 @@ use url::form_urlencoded::byte_serialize;
 
 use super::two_parts;
 use crate::echo::{EchoFilter, Spellings};
-use crate::encodings::lines_of;
 use crate::matcher::Matcher;
 use crate::{MIN_LENGTH, REDACTED};
 
@@ -28,14 +27,9 @@ pub fn check(input: &[u8]) {
 }
 
 fn check_messages(secret: &str, around: &str) {
-    let matcher = Matcher::new(
-        BTreeSet::new(),
-        [secret].into_iter(),
-        lines_of(secret).map(|line| (line, false)),
-    );
+    let matcher = Matcher::new(BTreeSet::new(), [secret].into_iter(), std::iter::empty());
     let filter = matcher.except_in("");
-    let whole = [secret.to_owned(), json(secret), json(&json(secret))];
-    for form in whole.into_iter().chain(lines_of(secret).map(json)) {
+    for form in [secret.to_owned(), json(secret), json(&json(secret))] {
         let clean = filter.message(&format!("{around}{form}{around}"));
         assert!(clean.contains(REDACTED));
         assert!(clean.split(REDACTED).all(|part| !part.contains(&form)));
