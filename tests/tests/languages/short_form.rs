@@ -430,18 +430,29 @@ print('}')"#;
 }
 
 #[test]
-fn a_scenario_warns_about_an_object_that_a_pod_lacks() -> Result<()> {
+fn a_scenario_warns_once_about_each_object_that_a_workload_lacks() -> Result<()> {
     let operator = Operator::python(MANAGES, GREETS)?;
-    let sources = "[{configMapRef: {name: a}}, {secretRef: {name: login}}]";
-    let scenario = format!(
-        "objects: [{{apiVersion: v1, kind: Namespace, metadata: {{name: shop}}}}, {{apiVersion: v1, kind: Pod, metadata: {{namespace: shop, name: web}}, spec: {{containers: [{{name: a, image: a, envFrom: {sources}}}]}}}}]"
+    let sources = json!([{"configMapRef": {"name": "a"}}, {"secretRef": {"name": "login"}}]);
+    let pod = json!({"containers": [{"name": "a", "image": "a", "envFrom": sources}]});
+    let (metadata, labels) = (
+        json!({"namespace": "shop", "name": "web"}),
+        json!({"app": "web"}),
     );
-    let (passes, text) = printed(operator.simulate(&scenario)?)?;
-    assert!(
-        passes
-            && text.contains("warning: the Pod shop/web needs the Secret login")
-            && !text.contains("ConfigMap"),
-        "{text}"
-    );
+    let spec = json!({"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}});
+    let scenario = json!({"workloads": true, "objects": [
+        {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}},
+        {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": pod},
+        {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": spec},
+    ]});
+    let (passes, text) = printed(operator.simulate(&scenario.to_string())?)?;
+    assert!(passes && text.matches("warning").count() == 2, "{text}");
+    for kind in ["Deployment", "Pod"] {
+        assert!(
+            text.contains(&format!(
+                "warning: the {kind} shop/web needs the Secret login"
+            )),
+            "{text}"
+        );
+    }
     Ok(())
 }

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use configurator_core::desired::ownership::pod_spec;
+use configurator_core::request::api_version;
 use configurator_host::objects::{self, items, text};
 use kube::api::{ApiResource, ListParams};
-use kube::core::GroupVersionKind;
+use kube::core::{GroupVersionKind, TypeMeta};
 use serde_json::Value;
 
 use super::{BoxError, World};
@@ -46,7 +47,12 @@ impl World<'_> {
         };
         let mut warnings = Vec::new();
         for (group, kind) in WORKLOADS {
-            for workload in api(group, kind, "").list(&ListParams::default()).await? {
+            for mut workload in api(group, kind, "").list(&ListParams::default()).await? {
+                // The items of a list lack their kind.
+                workload.types = Some(TypeMeta {
+                    api_version: api_version(group, "v1"),
+                    kind: kind.to_owned(),
+                });
                 let workload = serde_json::to_value(workload)?;
                 let [namespace, name] =
                     ["/metadata/namespace", "/metadata/name"].map(|path| text(&workload, path));
