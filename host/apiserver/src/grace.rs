@@ -16,7 +16,8 @@ fn number(pod: &Value, pointer: &str) -> Option<i64> {
     pod.pointer(pointer)?.as_i64()
 }
 
-fn drains(resource: &Resource, pod: &Value) -> bool {
+/// Returns whether an object is a Pod that gets its grace period.
+pub(crate) fn drains(resource: &Resource, pod: &Value) -> bool {
     let text = |pointer: &str| {
         pod.pointer(pointer)
             .and_then(Value::as_str)

@@ -243,7 +243,7 @@ fn remove_later_causes(value: &mut Value) {
     static LATER: LazyLock<Option<Regex>> = LazyLock::new(|| {
         let causes = [
             r"Unhealthy: the Pod \S+ has the container \S+ which has not passed its \w+ probe",
-            r"it has an older template, and Kubernetes does not replace it: (resume the Deployment|[^`]*`[^`]*`)",
+            r"it has an older template, and blocks the update: if it does not recover, (resume the Deployment|[^`]*`[^`]*`)",
             r"Terminating: the Pod \S+ has outlasted its grace period; check its finalizers and its Node",
         ];
         Regex::new(&format!("; ({})", causes.join("|"))).ok()
@@ -325,7 +325,7 @@ mod tests {
         let probe = "0 of 1; Unhealthy: the Pod a-0 has the container b, which has not passed its readiness probe";
         let crash =
             "0 of 1; CrashLoopBackOff: the Pod a-0 has the container b, which exits with code 1";
-        let remedy = "; it has an older template, and Kubernetes does not replace it: run `kubectl delete pod --namespace c a-0`";
+        let remedy = "; it has an older template, and blocks the update: if it does not recover, run `kubectl delete pod --namespace c a-0`";
         assert!(same("0 of 1", probe) && same("0 of 1", &format!("{probe}{remedy}")));
         assert!(same(crash, &format!("{crash}{remedy}")));
         assert!(same("the Pod failed: ; Error", "the Pod failed; Error"));

@@ -86,7 +86,9 @@ pub(super) fn of_plan(
         unconfirmed,
     );
     match plan.waiting_prunes(graph, members) {
-        Some(prunes) if state == State::Ready => status.waiting_for = prunes,
+        Some(prunes) if plan.entries.iter().all(|entry| *entry == EntryState::Ready) => {
+            status.waiting_for = prunes
+        }
         Some(prunes) => status.waiting_for = format!("{}; {prunes}", status.waiting_for),
         None => {}
     }

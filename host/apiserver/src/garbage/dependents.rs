@@ -3,17 +3,25 @@
 use std::sync::Arc;
 
 use configurator_schema::managed::{self, Writer};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{BATCH_SIZE, drop_finalizer, ignore_not_found};
 use crate::delete::deletion;
-use crate::keys;
 use crate::object::{self, FOREGROUND, ORPHAN, OwnerReference};
 use crate::state::Inner;
 use crate::status::{Result, Status};
 use crate::stored_metadata::has_uid;
 use crate::target::{Target, owner_key, target_at};
 use crate::write::WriteAction;
+use crate::{grace, keys};
+
+/// What happens to a dependent that loses its last owner.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Fate {
+    Orphan,
+    Background,
+    Foreground,
+}
 
 /// Returns the next batch of an owner's dependents, starting after a key.
 fn dependents(server: &Inner, uid: &str, after: Option<&str>) -> Result<Vec<String>> {
@@ -55,18 +63,13 @@ pub(super) async fn collect_dependents(server: &Arc<Inner>, uid: &str) -> Result
             let Some(target) = target_at(server, key) else {
                 continue;
             };
-            remove_owner(server, &target, uid, true).await?;
+            remove_owner(server, &target, uid, Fate::Background).await?;
         }
     }
 }
 
-/// Removes one owner from an object. If `collect` is true and no other owner exists, deletes the object instead.
-async fn remove_owner(
-    server: &Arc<Inner>,
-    target: &Target,
-    uid: &str,
-    collect: bool,
-) -> Result<()> {
+/// Removes one owner from an object. If no other owner exists, `fate` may delete the object instead.
+async fn remove_owner(server: &Arc<Inner>, target: &Target, uid: &str, fate: Fate) -> Result<()> {
     let now = server.now();
     let registry = server.registry();
     let result = server
@@ -87,8 +90,17 @@ async fn remove_owner(
                     None => true,
                 };
             }
-            if collect && !has_other_owner {
-                return Ok(deletion(&target.resource, &live.value, now));
+            if fate != Fate::Orphan && !has_other_owner {
+                let mut deleted = live.value.clone();
+                if fate == Fate::Foreground && !object::is_terminating(&deleted) {
+                    let finalizers = object::finalizers(&live.value).chain([FOREGROUND]);
+                    object::set_meta(
+                        &mut deleted,
+                        "finalizers",
+                        json!(Vec::from_iter(finalizers)),
+                    );
+                }
+                return Ok(deletion(&target.resource, &deleted, now));
             }
             let mut released = live.value.clone();
             let references = released
@@ -118,6 +130,23 @@ async fn remove_owner(
     ignore_not_found(result.map(|_| ()))
 }
 
+/// Returns whether an object owns a Pod that outlasts its deletion. A Deployment waits for such a Pod through its ReplicaSet.
+fn owns_draining_pod(server: &Arc<Inner>, owner: &Target) -> Result<bool> {
+    let Some(owner) = server.live(owner)? else {
+        return Ok(false);
+    };
+    let keys = dependents(server, object::uid(&owner.value), None)?;
+    for target in keys.iter().filter_map(|key| target_at(server, key)) {
+        if server
+            .live(&target)?
+            .is_some_and(|live| grace::drains(&target.resource, &live.value))
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
 /// Deletes or orphans the dependents that a terminating object waits for.
 pub(super) async fn finalize_dependents(server: &Arc<Inner>, key: &str) -> Result<()> {
     let Some(target) = target_at(server, key) else {
@@ -142,10 +171,14 @@ pub(super) async fn finalize_dependents(server: &Arc<Inner>, key: &str) -> Resul
                 continue;
             };
             if orphans {
-                remove_owner(server, &dependent, &uid, false).await?;
+                remove_owner(server, &dependent, &uid, Fate::Orphan).await?;
                 continue;
             }
-            remove_owner(server, &dependent, &uid, true).await?;
+            let fate = match owns_draining_pod(server, &dependent)? {
+                true => Fate::Foreground,
+                false => Fate::Background,
+            };
+            remove_owner(server, &dependent, &uid, fate).await?;
             if let Some(remaining) = server.live(&dependent)? {
                 blocked |= object::owners(&remaining.value)
                     .iter()
@@ -190,5 +223,5 @@ async fn remove_absent_owner(
     {
         return Ok(());
     }
-    remove_owner(server, target, &owner.uid, true).await
+    remove_owner(server, target, &owner.uid, Fate::Background).await
 }

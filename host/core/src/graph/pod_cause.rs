@@ -78,7 +78,7 @@ pub fn of_pods<'a>(workload: &Value, pods: &'a [Value], now: Timestamp) -> Optio
             text(pod, "/metadata/name"),
         )
     });
-    let found = staying.into_iter().find_map(|pod| match of_pod(pod) {
+    let found = staying.into_iter().find_map(|pod| match of_pod(pod, now) {
         Some((reason, detail)) => Some(Finding::Cause(describe(workload, pod, reason, &detail))),
         None => is_unprepared(pod).then_some(Finding::Unprepared(pod)),
     });
@@ -120,7 +120,7 @@ fn describe(workload: &Value, pod: &Value, reason: &str, detail: &str) -> String
     let cause = format!("{reason}: the Pod {} {detail}", text(pod, "/metadata/name"));
     match remedy(workload, pod) {
         Some(remedy) => format!(
-            "{cause}; it has an older template, and Kubernetes does not replace it: {remedy}"
+            "{cause}; it has an older template, and blocks the update: if it does not recover, {remedy}"
         ),
         None => cause,
     }
@@ -176,7 +176,7 @@ fn is_unprepared(pod: &Value) -> bool {
     !text(pod, "/spec/nodeName").is_empty() && containers(pod).all(Container::is_waiting)
 }
 
-fn of_pod(pod: &Value) -> Option<(&str, String)> {
+fn of_pod(pod: &Value, now: Timestamp) -> Option<(&str, String)> {
     if let Some(unscheduled) = condition(pod, "PodScheduled", "False") {
         return Some((
             text(unscheduled, "/reason"),
@@ -184,7 +184,7 @@ fn of_pod(pod: &Value) -> Option<(&str, String)> {
         ));
     }
     // One container often fails its probe because another has failed.
-    let failure = containers(pod).find_map(Container::failure);
+    let failure = containers(pod).find_map(|container| container.failure(now));
     failure.or_else(|| containers(pod).find_map(Container::wait))
 }
 

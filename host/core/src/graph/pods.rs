@@ -60,6 +60,17 @@ pub(super) fn deadline_of(pod: &Value) -> Option<Timestamp> {
     text(pod, "/metadata/deletionTimestamp").parse().ok()
 }
 
+/// Returns whether a member keeps Pods running until its deletion, which ends only after theirs.
+pub(super) fn is_long_running(key: &MemberKey) -> bool {
+    matches!(
+        key.group_kind(),
+        (
+            "apps",
+            "DaemonSet" | "Deployment" | "ReplicaSet" | "StatefulSet"
+        ) | ("", "Pod")
+    )
+}
+
 /// Returns whether the status of a member can show a complete rollout while old Pods still terminate. A StatefulSet counts them.
 #[must_use]
 pub fn hides_draining_pods(key: &MemberKey) -> bool {

@@ -6,6 +6,7 @@ use super::member::{Member, MemberKey};
 use super::members::{KnownMember, Members};
 use super::observation::{Observation, Presence, RetryStatus};
 use super::plan::{Action, Budget, Wake};
+use super::pods;
 use crate::time::Timestamp;
 
 /// The state of a member that the host is removing.
@@ -30,21 +31,17 @@ pub enum RemovalState {
 pub(super) struct Removal<'a> {
     policy: TerminationPolicy,
     now: Timestamp,
-    /// True if the host marks members before it deletes them.
-    marks_before_deleting: bool,
+    /// True if the owner stays. The host then marks members before it deletes them.
+    is_prune: bool,
     members: Vec<(&'a MemberKey, &'a Member, &'a Observation)>,
 }
 
 impl<'a> Removal<'a> {
-    pub(super) fn new(
-        policy: TerminationPolicy,
-        now: Timestamp,
-        marks_before_deleting: bool,
-    ) -> Self {
+    pub(super) fn new(policy: TerminationPolicy, now: Timestamp, is_prune: bool) -> Self {
         Self {
             policy,
             now,
-            marks_before_deleting,
+            is_prune,
             members: Vec::new(),
         }
     }
@@ -90,15 +87,21 @@ impl<'a> Removal<'a> {
         wake: &mut Wake,
     ) -> Vec<(MemberKey, RemovalState)> {
         self.sort();
-        let mut deleted = self.members.iter().filter(|(key, member, _)| {
+        let deleted = self.members.iter().filter(|(key, member, _)| {
             !all.retains(key, member, self.policy) && all.hold(key).is_none()
         });
-        let first = deleted.next().map(|(key, member, _)| (*key, member.rank()));
+        // The Pods of a pruned workload may need any other member of its wave while they drain.
+        let wave_of = |key: &MemberKey, member: &Member| {
+            (member.rank(), self.is_prune && !pods::is_long_running(key))
+        };
+        let first = deleted
+            .map(|(key, member, _)| (*key, wave_of(key, member)))
+            .min_by_key(|(_, wave)| *wave);
         let mut states = Vec::with_capacity(self.members.len());
         for (key, member, observation) in &self.members {
             let retains = all.retains(key, member, self.policy);
             let state = match first {
-                Some((blocker, rank)) if !retains && member.rank() > rank => {
+                Some((blocker, wave)) if !retains && wave_of(key, member) > wave => {
                     RemovalState::Blocked {
                         by: blocker.clone(),
                     }
@@ -183,7 +186,7 @@ impl<'a> Removal<'a> {
             return RemovalState::Waiting(format!(
                 "{key} is being deleted; its finalizers are not complete"
             ));
-        } else if self.marks_before_deleting && !is_released && !present.is_marked_for_pruning {
+        } else if self.is_prune && !is_released && !present.is_marked_for_pruning {
             budget.spend(actions, || Action::Mark(key.clone(), uid()));
         } else {
             budget.spend(actions, || Action::Delete(key.clone(), uid()));

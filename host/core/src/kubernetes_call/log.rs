@@ -18,9 +18,11 @@ const DEFAULT_LIMIT: usize = 256 << 10;
 /// The maximum of `limitBytes`.
 const MAX_LIMIT: usize = 4 << 20;
 
+/// The start of the error for a container that the runtime no longer has.
+const CONTAINER_REMOVED: &str = "unable to retrieve container logs for ";
 /// The starts of the errors that a kubelet writes into its response after it has sent the status 200.
 const KUBELET_ERRORS: [&str; 8] = [
-    "unable to retrieve container logs for ",
+    CONTAINER_REMOVED,
     "failed to try resolving symlinks in path \"",
     "failed to open log file \"",
     "failed to read log file \"",
@@ -107,6 +109,14 @@ impl LogOptions {
         errors
             .find(|start| last.starts_with(start.as_bytes()))
             .filter(|_| log.len() != self.needed_bytes())
+    }
+
+    /// Returns whether an [error of the kubelet](Self::kubelet_error) shows that the previous instance is gone, as it is for a part of each
+    /// round of a crash loop.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_lost_previous(&self, error: &str) -> bool {
+        self.previous && error == CONTAINER_REMOVED
     }
 
     /// Returns the result for the lines that the server has selected. Cuts them at the limit, between characters, and replaces invalid

@@ -77,6 +77,12 @@ impl Sender<'_> {
         let respond = move |log: Chunks| {
             let log = Vec::from_iter(log.into_parts()).concat();
             match options.kubelet_error(&log) {
+                Some(error) if options.has_lost_previous(error) => Err(Fault::new(
+                    FaultKind::ResourceNotFound,
+                    format!(
+                        "{description}: the kubelet has removed the previous container, and its log"
+                    ),
+                )),
                 Some(error) => Err(unreadable(
                     &description,
                     &format!("the kubelet sent an error instead of the log: {error}…"),

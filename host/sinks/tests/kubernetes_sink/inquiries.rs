@@ -71,6 +71,9 @@ async fn the_error_of_a_kubelet_is_no_log() {
     });
     let requests = ["removed", "rotated", "quoting", "cut"]
         .map(|pod| log(pod).body(json!({"limitBytes": 20})));
+    api.cluster.check([log("removed").body(json!({"previous": true}))], expect![[r#"
+        ResourceNotFound: get pods/log default/removed: the kubelet has removed the previous container, and its log
+    "#]]).await;
     api.cluster.check(requests, expect![[r#"
         ResourceMutation: get pods/log default/removed: the kubelet sent an error instead of the log: unable to retrieve container logs for …; check the container and the Pod's Node
         ResourceMutation: get pods/log default/rotated: the kubelet sent an error instead of the log: failed to open log file "…; check the container and the Pod's Node

@@ -44,11 +44,15 @@ async fn start(refusal: Arc<AtomicU16>) -> Result<World> {
     Ok(world)
 }
 
-/// Asks for a Deployment with this image, and for a ConfigMap with this name. Then lets ten seconds pass.
-async fn declare(world: &World, (image, drain): (&str, &str), settings: &str) -> Result<()> {
+/// Asks for a Deployment with this name and image, and for a ConfigMap with this name. Then lets ten seconds pass.
+async fn declare(
+    world: &World,
+    (name, image, drain): (&str, &str, &str),
+    settings: &str,
+) -> Result<()> {
     let spec = json!({"selector": {"matchLabels": {"app": "web"}}, "template": template(drain, image), "replicas": 2});
     let set = json!({"entries": [
-        {"name": "web", "object": {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": spec}},
+        {"name": "web", "object": {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec}},
         {"name": "settings", "object": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": settings}}},
     ]});
     let metadata = json!({"namespace": "default", "name": "owner", "labels": {"role": "owner"}});
@@ -90,10 +94,14 @@ async fn state(world: &World) -> Result<(bool, usize, String)> {
 
 #[tokio::test(start_paused = true)]
 async fn a_prune_waits_until_the_old_pods_have_drained_or_are_killed() -> Result<()> {
-    for (drain, end) in [("30s", 30), ("1h", 60)] {
+    for (next, drain, end) in [
+        ("web", "30s", 30),
+        ("web", "1h", 60),
+        ("renamed", "30s", 30),
+    ] {
         let world = start(Arc::default()).await?;
-        declare(&world, ("v1", drain), "old").await?;
-        declare(&world, ("v2", drain), "new").await?;
+        declare(&world, ("web", "v1", drain), "old").await?;
+        declare(&world, (next, "v2", drain), "new").await?;
         sleep(Duration::from_secs(end - 12)).await;
         assert_eq!(
             state(&world).await?,
@@ -109,11 +117,11 @@ async fn a_prune_waits_until_the_old_pods_have_drained_or_are_killed() -> Result
 #[tokio::test(start_paused = true)]
 async fn a_pod_of_the_newest_template_holds_no_prune_and_force_ends_its_drain() -> Result<()> {
     let world = start(Arc::default()).await?;
-    declare(&world, ("v1", "1h"), "old").await?;
+    declare(&world, ("web", "v1", "1h"), "old").await?;
     let pods = world.objects("v1", "Pod", "default").await?;
     let name = pods.list(&ListParams::default()).await?.items[0].name_any();
     pods.delete(&name, &DeleteParams::default()).await?;
-    declare(&world, ("v1", "1h"), "new").await?;
+    declare(&world, ("web", "v1", "1h"), "new").await?;
     assert_eq!(state(&world).await?, (false, 1, "Ready".into()));
     pods.delete(&name, &DeleteParams::default().grace_period(0))
         .await?;
@@ -125,8 +133,8 @@ async fn a_pod_of_the_newest_template_holds_no_prune_and_force_ends_its_drain() 
 async fn a_failed_list_holds_a_prune_and_a_forbidden_one_names_its_rule() -> Result<()> {
     let refusal = Arc::new(AtomicU16::new(500));
     let world = start(refusal.clone()).await?;
-    declare(&world, ("v1", "1h"), "old").await?;
-    declare(&world, ("v2", "1h"), "new").await?;
+    declare(&world, ("web", "v1", "1h"), "old").await?;
+    declare(&world, ("web", "v2", "1h"), "new").await?;
     let (is_kept, _, set) = state(&world).await?;
     assert!(is_kept && set != "Ready", "{set}");
     refusal.store(403, Ordering::Relaxed);

@@ -192,7 +192,7 @@ fn sets_get_permissions_for_inventories_finalizers_and_members() {
             RoleBinding default/configurator: Role configurator for ServiceAccount configurator/configurator
             Role shop/configurator
               get,patch,watch configmaps
-              list pods
+              list events,pods
               create,delete,get,list,patch,watch deployments of apps
               create,delete,get,patch,update objectsets of configurator.dev
               create,patch events of events.k8s.io

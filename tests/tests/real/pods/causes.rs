@@ -158,7 +158,7 @@ fn compare(twins: &Twins) -> Result<()> {
             &[(
                 "stuck",
                 &format!(
-                    "it has an older template, and Kubernetes does not replace it: run `{remedy}`"
+                    "it has an older template, and blocks the update: if it does not recover, run `{remedy}`"
                 ),
             )],
         )?;

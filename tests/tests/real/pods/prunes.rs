@@ -9,8 +9,9 @@ use super::twins::{Twins, app, conditions, workload};
 /// The container ignores SIGTERM, so it works until its deadline.
 const DRAINS: &str = "pod: {terminationGracePeriodSeconds: 20}, script: {drain: 1h}";
 /// A DaemonSet with a surge counts a Node as updated while its old Pod still runs.
-const WORKLOADS: [(&str, &str, &str); 3] = [
+const WORKLOADS: [(&str, &str, &str); 4] = [
     ("worker", "Deployment", ""),
+    ("renamed", "Deployment", ""),
     (
         "agent",
         "DaemonSet",
@@ -19,11 +20,12 @@ const WORKLOADS: [(&str, &str, &str); 3] = [
     ("db", "StatefulSet", ""),
 ];
 
-fn apps(version: u8) -> [Value; 3] {
+fn apps(version: u8) -> [Value; 4] {
     WORKLOADS.map(|(name, kind, spec)| {
         let settings = format!("{name}-{version}");
         let changes = format!("{DRAINS}, spec: {{{spec}}}, container: {{envFrom: [{{configMapRef: {{name: {settings}}}}}]}}");
-        app(name, &[json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": settings}}), workload(kind, name, &changes)])
+        let member = if name == "renamed" { &settings } else { name };
+        app(name, &[json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": settings}}), workload(kind, member, &changes)])
     })
 }
 

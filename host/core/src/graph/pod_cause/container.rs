@@ -1,10 +1,15 @@
 //! Says why one container is not ready.
 
+use std::time::Duration;
+
 use serde_json::Value;
 
 use crate::field::{self, text};
 use crate::graph::pods::items;
+use crate::time::Timestamp;
 
+/// The time for which a container must run until its last crash is no cause.
+const RECOVERY: Duration = Duration::from_secs(60);
 /// The reasons of a waiting container whose message comes from the kubelet's view of the Pod's spec.
 const EXPLAINED: [&str; 1] = ["CreateContainerConfigError"];
 /// The reasons of a container that starts normally.
@@ -62,9 +67,12 @@ impl<'a> Container<'a> {
     }
 
     /// Gives the states between which a failing container alternates one description.
-    pub(super) fn failure(self) -> Option<(&'a str, String)> {
+    pub(super) fn failure(self, now: Timestamp) -> Option<(&'a str, String)> {
         let (status, name) = (self.status, self.name());
         let waiting = text(status, "/state/waiting/reason");
+        let message = text(status, "/state/waiting/message");
+        let started = text(status, "/state/running/startedAt").parse::<Timestamp>();
+        let has_recovered = started.is_ok_and(|started| started.after(RECOVERY) <= now);
         let has_restarted = status.get("restartCount").and_then(Value::as_i64) > Some(0);
         let last_exit = || self.exit("/lastState/terminated", "CrashLoopBackOff");
         match waiting {
@@ -75,14 +83,22 @@ impl<'a> Container<'a> {
             "CrashLoopBackOff" => {
                 last_exit().or_else(|| Some((waiting, format!("restarts the container {name}"))))
             }
+            // The kubelet quotes a path with the values of its variables.
+            _ if EXPLAINED.contains(&waiting)
+                && message.to_ascii_lowercase().contains("subpath") =>
+            {
+                Some((
+                    waiting,
+                    format!(
+                        "cannot start the container {name}: a subPath of its volumes is invalid"
+                    ),
+                ))
+            }
             _ if EXPLAINED.contains(&waiting) => Some((
                 waiting,
-                format!(
-                    "cannot start the container {name}: {}",
-                    text(status, "/state/waiting/message")
-                ),
+                format!("cannot start the container {name}: {message}"),
             )),
-            "RunContainerError" => Some(self.start_error(text(status, "/state/waiting/message"))),
+            "RunContainerError" => Some(self.start_error(message)),
             _ if !STARTING.contains(&waiting) => {
                 Some((waiting, format!("cannot start the container {name}")))
             }
@@ -96,7 +112,10 @@ impl<'a> Container<'a> {
                     .filter(|_| self.has_failed("/state/terminated"))
             }
             _ => last_exit().filter(|_| {
-                has_restarted && !self.is("ready") && self.has_failed("/lastState/terminated")
+                has_restarted
+                    && !has_recovered
+                    && !self.is("ready")
+                    && self.has_failed("/lastState/terminated")
             }),
         }
     }

@@ -117,6 +117,25 @@ fn a_running_container_names_what_it_waits_for() {
 }
 
 #[test]
+fn an_old_crash_and_the_value_of_a_variable_are_in_no_cause() {
+    let lines = [
+        json!({"running": {"startedAt": "2026-01-01T00:59:30Z"}}),
+        json!({"running": {"startedAt": "2026-01-01T00:58:00Z"}}),
+        json!({"waiting": {"reason": "CreateContainerConfigError", "message": "error SubPath `/VALUE` must not be an absolute path"}}),
+    ]
+    .map(|state| {
+        let status = json!({"name": "app", "state": state, "restartCount": 1, "lastState": {"terminated": {"exitCode": 7}}});
+        let spec = json!({"containers": [{"name": "app", "readinessProbe": {}}]});
+        cause(&Value::Null, &[json!({"metadata": {"name": "p"}, "spec": spec, "status": {"containerStatuses": [status]}})]).unwrap()
+    });
+    expect![[r#"
+        CrashLoopBackOff: the Pod p has the container app, which exits with code 7
+        Unhealthy: the Pod p has the container app, which has not passed its readiness probe
+        CreateContainerConfigError: the Pod p cannot start the container app: a subPath of its volumes is invalid"#]]
+    .assert_eq(&lines.join("\n"));
+}
+
+#[test]
 fn only_the_latest_event_explains_a_pod_without_containers() {
     let waiting = json!([{"name": "app", "state": {"waiting": {"reason": "ContainerCreating"}}}]);
     let pod = json!({"metadata": {"name": "p"}, "spec": {"nodeName": "n"}, "status": {"containerStatuses": waiting}});
@@ -154,10 +173,10 @@ fn an_old_pod_that_blocks_a_corrected_workload_has_a_remedy() {
     ]
     .map(|(workload, count)| cause(&workload, &pods[..count]).unwrap());
     expect![[r#"
-        ImagePullBackOff: the Pod db-0 cannot pull the image old; it has an older template, and Kubernetes does not replace it: run `kubectl delete pod --namespace shop db-0`
-        ImagePullBackOff: the Pod db-0 cannot pull the image old; it has an older template, and Kubernetes does not replace it: lower the partition, and run `kubectl delete pod --namespace shop db-0`
+        ImagePullBackOff: the Pod db-0 cannot pull the image old; it has an older template, and blocks the update: if it does not recover, run `kubectl delete pod --namespace shop db-0`
+        ImagePullBackOff: the Pod db-0 cannot pull the image old; it has an older template, and blocks the update: if it does not recover, lower the partition, and run `kubectl delete pod --namespace shop db-0`
         ImagePullBackOff: the Pod db-1 cannot pull the image new
-        ImagePullBackOff: the Pod db-0 cannot pull the image old; it has an older template, and Kubernetes does not replace it: resume the Deployment
+        ImagePullBackOff: the Pod db-0 cannot pull the image old; it has an older template, and blocks the update: if it does not recover, resume the Deployment
         ImagePullBackOff: the Pod db-1 cannot pull the image new"#]]
     .assert_eq(&lines.join("\n"));
 }
