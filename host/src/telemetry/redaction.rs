@@ -257,7 +257,7 @@ impl Redactor {
         // Places with the same secrets share their matchers.
         let [short, long] = match place {
             Reach::Messages if !common.is_empty() || self.has_parts => messages,
-            Reach::Messages | Reach::Statuses if !words.is_empty() => statuses,
+            Reach::Messages | Reach::Statuses if !words.is_empty() || self.has_parts => statuses,
             Reach::Messages | Reach::Statuses | Reach::Names if !presumed.is_empty() => names,
             _ => data,
         };

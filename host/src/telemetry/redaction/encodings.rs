@@ -31,8 +31,7 @@ pub(super) fn escapes(text: &str) -> Vec<Rc<str>> {
     let [bytes, bytes_apostrophes] = python_quoted(&latin1, |_| false);
     let [ascii, ascii_apostrophes] = python_quoted(text, |_| false);
     let once = [
-        // Python's JSON escapes all non-ASCII characters.
-        escaped(&plain, |character| !character.is_ascii()),
+        python_json(text),
         plain.clone(),
         go_json(text),
         go_quoted(text),
@@ -61,6 +60,7 @@ pub(super) fn escapes(text: &str) -> Vec<Rc<str>> {
             let [python, python_apostrophes] = python_quoted(inner, is_printable);
             [
                 json(inner),
+                python_json(inner),
                 go_json(inner),
                 go_quoted(inner),
                 python,
@@ -100,6 +100,11 @@ fn unquoted(quoted: &str) -> String {
 
 fn json(text: &str) -> String {
     unquoted(&Value::from(text).to_string())
+}
+
+/// Python also escapes all non-ASCII characters.
+fn python_json(text: &str) -> String {
+    escaped(&json(text), |character| !character.is_ascii())
 }
 
 /// Go also escapes the characters that are special in HTML.

@@ -22,12 +22,12 @@ pub(super) const HEAD: usize = 8;
 
 /// A part of a secret.
 pub(super) enum Part<'a> {
-    /// A line that looks random. It matches anywhere.
+    /// A line or a password that looks random. It matches anywhere.
     Line(&'a str),
     /// A line such as `kind: Config`, which is also a part of many public texts. It matches like a word.
     Phrase(&'a str),
     /// A piece of a long token. It hides the whole token in which it occurs, so the result tells nothing about the bytes beside it.
-    Piece(&'a str),
+    Piece(String),
 }
 
 /// The encodings of some secrets.
@@ -64,7 +64,7 @@ impl Matcher {
             match part {
                 Part::Line(line) => needles.extend(distinct_escapes(line)),
                 Part::Phrase(line) => words.extend(distinct_escapes(line)),
-                Part::Piece(piece) => _ = pieces.insert(piece.to_owned()),
+                Part::Piece(piece) => _ = pieces.insert(piece),
             }
         }
         Self {

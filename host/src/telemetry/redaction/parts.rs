@@ -1,7 +1,10 @@
 //! The parts of a secret that the host recognizes on their own, because handlers and their libraries split and cut texts.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+
 use super::matcher::{Part, is_in_token};
-use super::presumption::odd_parts;
+use super::presumption::{is_credential, odd_parts};
 use super::{MIN_LENGTH, Reach, trimmed};
 
 const LINE_ENDS: [char; 2] = ['\n', '\r'];
@@ -11,10 +14,12 @@ const MIN_TOKEN: usize = 32;
 const PIECE: usize = 12;
 /// The length of the longest token whose pieces count. A longer one is a blob, such as the record of a chart's release.
 const MAX_TOKEN: usize = 16 << 10;
+/// The length of the longest name of a setting.
+const MAX_NAME: usize = 128;
 
 /// Returns whether a secret may have parts.
 pub(super) fn has_parts(secret: &str) -> bool {
-    secret.len() >= MIN_TOKEN || has_lines(secret)
+    secret.len() >= MIN_TOKEN || has_lines(secret) || passwords_of(secret).next().is_some()
 }
 
 fn has_lines(secret: &str) -> bool {
@@ -24,13 +29,16 @@ fn has_lines(secret: &str) -> bool {
 /// Returns the parts of a secret that the host removes from a place.
 ///
 /// Programs read the other places than messages, and need what a secret shares with public data, such as a certificate or a host name.
-/// Only the lines of a private key are never public.
+/// The lines of a private key, a named password and a secret that is one token are never public.
 pub(super) fn parts_of(secret: &str, place: Reach) -> Vec<Part<'_>> {
     let (mut parts, mut is_in_key, has_lines) = (Vec::new(), false, has_lines(secret));
     for line in secret.split(LINE_ENDS).map(trimmed) {
         let is_boundary = line.contains("-----");
         if is_boundary {
             is_in_key = line.contains("-----BEGIN") && line.ends_with("PRIVATE KEY-----");
+        }
+        if place <= Reach::Statuses {
+            parts.extend(passwords_of(line).map(Part::Line));
         }
         let counts = place == Reach::Messages || is_in_key && !is_boundary;
         if !counts || line.len() < MIN_LENGTH {
@@ -45,8 +53,16 @@ pub(super) fn parts_of(secret: &str, place: Reach) -> Vec<Part<'_>> {
             });
         }
         if place == Reach::Messages {
-            parts.extend(pieces_of(line).map(Part::Piece));
+            parts.extend(pieces_of(line));
         }
+    }
+    match place {
+        // A handler sees the value of a Secret in base64.
+        Reach::Messages if (MIN_TOKEN..=MAX_TOKEN).contains(&secret.len()) => {
+            parts.extend(pieces_of(&STANDARD.encode(secret)));
+        }
+        Reach::Statuses if is_token(trimmed(secret)) => parts.extend(pieces_of(secret)),
+        _ => {}
     }
     parts
 }
@@ -55,7 +71,28 @@ fn is_odd(text: &str) -> bool {
     odd_parts(text).next().is_some()
 }
 
-fn pieces_of(line: &str) -> impl Iterator<Item = &str> {
+/// Returns whether a text is one token. That may have segments, and padding.
+fn is_token(text: &str) -> bool {
+    text.trim_end_matches('=')
+        .chars()
+        .all(|character| is_in_token(character) || character == '.')
+}
+
+/// Returns the values that a handler gets by parsing a line: that of a setting which names a credential, and the password of a URL.
+fn passwords_of(line: &str) -> impl Iterator<Item = &str> {
+    let is_quote = |character: char| character.is_whitespace() || "\"',".contains(character);
+    let setting = line
+        .split_once([':', '='])
+        .filter(|(name, _)| name.len() <= MAX_NAME && is_credential(name.trim_matches(is_quote)))
+        .map(|(_, value)| value.trim_matches(is_quote));
+    let userinfo = line
+        .split_once("://")
+        .and_then(|(_, rest)| rest.rsplit_once('@')?.0.split_once(':'))
+        .map(|(_, password)| password);
+    (setting.into_iter().chain(userinfo)).filter(|value| value.len() >= MIN_LENGTH && is_odd(value))
+}
+
+fn pieces_of<'a>(line: &str) -> impl Iterator<Item = Part<'a>> {
     let tokens = line.split(|character| !is_in_token(character));
     tokens
         .filter(|token| (MIN_TOKEN..=MAX_TOKEN).contains(&token.len()))
@@ -65,4 +102,5 @@ fn pieces_of(line: &str) -> impl Iterator<Item = &str> {
                 .filter_map(|start| token.get(start..start + PIECE))
         })
         .filter(|piece| is_odd(piece))
+        .map(|piece| Part::Piece(piece.to_owned()))
 }

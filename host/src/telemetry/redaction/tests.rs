@@ -176,7 +176,7 @@ fn messages_hide_each_line_of_a_secret_except_the_short_ones() {
 }
 
 #[test]
-fn a_message_hides_an_excerpt_of_a_long_token_and_a_status_only_the_lines_of_a_key() {
+fn an_excerpt_of_a_token_and_a_line_of_a_key_are_hidden_even_in_a_status() {
     const TOKEN: &str = "ghp_Wk29sLq0Zx7Tb81mVc4Ye6Ru3Ni5Oa0PdHf";
     let pem =
         |kind: &str, body: &str| format!("-----BEGIN {kind}-----\n{body}\n-----END {kind}-----\n");
@@ -189,13 +189,33 @@ fn a_message_hides_an_excerpt_of_a_long_token_and_a_status_only_the_lines_of_a_k
             redactor.redact(&format!("invalid literal: '{excerpt}")),
             "invalid literal: '[redacted]"
         );
-        assert_eq!(redactor.text(Reach::Statuses, excerpt, ""), excerpt);
+        assert_eq!(
+            redactor.value(Reach::Statuses, json!(excerpt), ""),
+            REDACTED
+        );
     }
+    assert_eq!(redactor.redact("Z2hwX1drMjlzTHEwWng3VGI4MW1W"), REDACTED);
     assert_eq!(redactor.redact(&format!("id-{TOKEN}-1")), "id-[redacted]-1");
     assert_eq!(
         redactor.value(Reach::Statuses, json!(["MIIBx7Kq92mZ", "MHcCAQ7Zx9Lq"]), ""),
         json!(["MIIBx7Kq92mZ", REDACTED])
     );
+}
+
+#[test]
+fn a_password_that_a_handler_has_parsed_out_of_a_secret_is_hidden() {
+    let redactor = knowing(json!([
+        "host: db-7fq2x9\npassword: \"57QyHOMl2H\"\n",
+        "DB_PASSWORD=fGrZVlYKq4",
+        "pg://app:Zx7Tb81m@db/x"
+    ]));
+    let parsed = json!(["db-7fq2x9", "57QyHOMl2H", "fGrZVlYKq4", "Zx7Tb81m"]);
+    for place in [Reach::Messages, Reach::Statuses] {
+        assert_eq!(
+            redactor.value(place, parsed.clone(), ""),
+            json!(["db-7fq2x9", REDACTED, REDACTED, REDACTED])
+        );
+    }
 }
 
 #[test]
