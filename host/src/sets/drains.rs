@@ -54,12 +54,11 @@ impl<'a> Drains<'a> {
     /// Fails if the server does not say, so that the host prunes nothing and retries. A missing permission is only an Event, because the
     /// roles of earlier releases lack it.
     pub(super) async fn find(&self, set: &mut LiveSet) -> Result<bool, Fault> {
-        let entries = set
-            .desired
-            .iter()
-            .flat_map(|desired| desired.checked.graph.entries());
-        let keys = entries
-            .map(|entry| &entry.key)
+        // A workload without an entry counts too. Its deletion does not wait for the Pods of a ReplicaSet that is already gone.
+        let keys = set
+            .members
+            .inventory()
+            .map(|(key, _)| key)
             .filter(|key| pods::hides_draining_pods(key));
         for key in Vec::from_iter(keys.cloned()) {
             match self.look(&key).await {

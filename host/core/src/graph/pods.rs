@@ -60,14 +60,23 @@ pub(super) fn deadline_of(pod: &Value) -> Option<Timestamp> {
     text(pod, "/metadata/deletionTimestamp").parse().ok()
 }
 
-/// Returns whether a member keeps Pods running until its deletion, which ends only after theirs.
-pub(super) fn is_long_running(key: &MemberKey) -> bool {
+/// Returns whether a member runs Pods, or is one. Its deletion ends only after theirs.
+pub(super) fn is_workload(key: &MemberKey) -> bool {
     matches!(
         key.group_kind(),
         (
             "apps",
             "DaemonSet" | "Deployment" | "ReplicaSet" | "StatefulSet"
-        ) | ("", "Pod")
+        ) | ("batch", "CronJob" | "Job")
+            | ("", "Pod")
+    )
+}
+
+/// Returns whether a Pod can need a member that its workload's latest template no longer names.
+pub(super) fn is_pod_input(key: &MemberKey) -> bool {
+    matches!(
+        key.group_kind(),
+        ("", "ConfigMap" | "Secret" | "ServiceAccount")
     )
 }
 

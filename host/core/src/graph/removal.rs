@@ -90,9 +90,14 @@ impl<'a> Removal<'a> {
         let deleted = self.members.iter().filter(|(key, member, _)| {
             !all.retains(key, member, self.policy) && all.hold(key).is_none()
         });
-        // The Pods of a pruned workload may need any other member of its wave while they drain.
-        let wave_of = |key: &MemberKey, member: &Member| {
-            (member.rank(), self.is_prune && !pods::is_long_running(key))
+        let workloads = deleted
+            .clone()
+            .filter(|(key, ..)| self.is_prune && pods::is_workload(key));
+        let last_workload = workloads.map(|(_, member, _)| member.rank()).max();
+        // The Pods of a pruned workload may need any other member of its wave, and the inputs that earlier versions have removed.
+        let wave_of = |key: &MemberKey, member: &Member| match last_workload {
+            Some(last) if pods::is_pod_input(key) && member.rank().0 < last.0 => (last, true),
+            _ => (member.rank(), self.is_prune && !pods::is_workload(key)),
         };
         let first = deleted
             .map(|(key, member, _)| (*key, wave_of(key, member)))

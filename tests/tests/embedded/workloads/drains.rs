@@ -44,13 +44,18 @@ async fn start(refusal: Arc<AtomicU16>) -> Result<World> {
     Ok(world)
 }
 
-/// Asks for a Deployment with this name and image, and for a ConfigMap with this name. Then lets ten seconds pass.
+/// Asks for a Deployment with this name and image, and for a ConfigMap with this name. Then lets ten seconds pass. The image `broken`
+/// never becomes ready.
 async fn declare(
     world: &World,
     (name, image, drain): (&str, &str, &str),
     settings: &str,
 ) -> Result<()> {
-    let spec = json!({"selector": {"matchLabels": {"app": "web"}}, "template": template(drain, image), "replicas": 2});
+    let mut spec = json!({"selector": {"matchLabels": {"app": "web"}}, "template": template(drain, image), "replicas": 2, "revisionHistoryLimit": 0});
+    if image == "broken" {
+        spec["template"]["metadata"]["annotations"]["workloads.configurator.dev/behavior"] =
+            "unready".into();
+    }
     let set = json!({"entries": [
         {"name": "web", "object": {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec}},
         {"name": "settings", "object": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": settings}}},
@@ -110,6 +115,25 @@ async fn a_prune_waits_until_the_old_pods_have_drained_or_are_killed() -> Result
         );
         sleep(Duration::from_secs(12)).await;
         assert_eq!(state(&world).await?, (false, 0, "Ready".into()), "{drain}");
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_workload_that_is_removed_during_its_rollout_keeps_the_inputs_of_its_old_pods()
+-> Result<()> {
+    for image in ["v2", "broken"] {
+        let world = start(Arc::default()).await?;
+        declare(&world, ("web", "v1", "40s"), "old").await?;
+        declare(&world, ("web", image, "1s"), "second").await?;
+        declare(&world, ("renamed", "v3", "1s"), "third").await?;
+        assert_eq!(
+            state(&world).await?,
+            (true, 2, "Progressing".into()),
+            "{image}"
+        );
+        sleep(Duration::from_secs(60)).await;
+        assert_eq!(state(&world).await?, (false, 0, "Ready".into()), "{image}");
     }
     Ok(())
 }
