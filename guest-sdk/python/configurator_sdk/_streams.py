@@ -9,24 +9,6 @@ from .wire import Level
 if TYPE_CHECKING:
     import logging
 
-_RECORD_SIZE = 4096
-"""The number of bytes at which the host cuts a record."""
-
-
-def _records(text: str) -> list[str]:
-    """Returns the text as one record, so that the host sees a secret whole. Only a text that the host would cut is split, between lines."""
-    records: list[str] = []
-    room = 0
-    for line in text.split("\n"):
-        size = len(line.encode(errors="replace")) + 1
-        if size <= room:
-            records[-1] += "\n" + line
-            room -= size
-        else:
-            records.append(line)
-            room = _RECORD_SIZE - size
-    return records
-
 
 class _Lines:
     """Stands in for a standard stream."""
@@ -39,11 +21,10 @@ class _Lines:
         if not _is_open:
             return self.original.write(text)
         self.rest += text
-        # `print` writes its line break separately, so a break inside a text does not end the record.
+        # `print` writes its line break separately, so a text stays one record, and the host sees a secret whole.
         if text.endswith("\n"):
             whole, self.rest = self.rest[:-1], ""
-            for record in _records(whole):
-                log.line(self.level, record)
+            log.line(self.level, whole)
         return len(text)
 
     def writelines(self, lines: list[str]) -> None:

@@ -98,7 +98,11 @@ impl CallLog {
 
     /// Records a line that the guest logged.
     pub(crate) fn line(&mut self, mut line: LogLine) {
-        let bytes = line.truncate(self.limits.line_bytes);
+        // A message is only ever cut at its end, so that the sink can redact it whole. Each of its lines adds room.
+        let LogLimits { line_bytes, .. } = self.limits;
+        let room = line_bytes.saturating_mul(line.message.lines().count());
+        let left = self.limits.bytes.saturating_sub(self.bytes);
+        let bytes = line.truncate(room.min(left).max(line_bytes));
         // Writing to memory does not fail.
         let _ = writeln!(self.tail, "{line}");
         self.trim_tail();
@@ -237,6 +241,21 @@ mod tests {
         });
         log.line(line(&"ä".repeat(20)));
         assert_eq!(*seen.lock().unwrap(), ["info: äää…"]);
+    }
+
+    #[test]
+    fn a_message_has_room_for_each_of_its_lines_within_the_limit_of_the_call() {
+        let (mut log, seen) = log(LogLimits {
+            line_bytes: 5,
+            bytes: 20,
+            ..LogLimits::default()
+        });
+        log.line(line("aaa\nbbb\nccc"));
+        log.line(line("ddd\neee\nfff"));
+        assert_eq!(
+            *seen.lock().unwrap(),
+            ["info: aaa\nbbb\nccc", "info: ddd\nee…"]
+        );
     }
 
     #[test]

@@ -96,7 +96,7 @@ pub struct LogLimits {
     pub lines: u32,
     /// The maximum number of delivered bytes, counting messages and the names and values of fields. Default: 64 KiB.
     pub bytes: usize,
-    /// The maximum length of one line, in bytes. The runtime truncates longer lines. Default: 4 KiB.
+    /// The room for each line of a message, in bytes. The runtime truncates a longer message. Default: 4 KiB.
     pub line_bytes: usize,
     /// The number of trailing bytes of log, stdout and stderr that a fault's message includes. Default: 8 KiB.
     pub tail: usize,

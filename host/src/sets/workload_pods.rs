@@ -13,18 +13,11 @@ use crate::objects;
 
 const PAGE_SIZE: u32 = 100;
 
-/// Returns the kind of a member that runs Pods, or is one.
+/// Returns the kind of a member that is a Pod, or selects its Pods with a `LabelSelector`.
 pub(super) fn resource_of(key: &MemberKey) -> Option<ApiResource> {
     let (group, kind) = key.group_kind();
-    let is_workload = matches!(
-        (group, kind),
-        (
-            "apps",
-            "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet"
-        ) | ("batch", "Job")
-            | ("", "Pod")
-    );
-    is_workload.then(|| ApiResource::from_gvk(&GroupVersionKind::gvk(group, "v1", kind)))
+    (pods::is_workload(key) && !matches!(kind, "CronJob" | "ReplicationController"))
+        .then(|| ApiResource::from_gvk(&GroupVersionKind::gvk(group, "v1", kind)))
 }
 
 /// Returns a member, or `None` if it is gone or is no workload.

@@ -401,9 +401,7 @@ for raw in map(base64.b64decode, cluster.get(SECRET, 'shop', 'login')['data'].va
     print(text)
     print('before', text, 'after', file=sys.stderr)
     print({'a': text}, [raw], ascii(text), [json.dumps(text)], json.dumps(repr(text)))
-    # A text of more than one record is split between lines, and a short line alone is no secret.
-    if not text.startswith('Zq7\n'):
-        print('.' * 4088, text)
+    print('.' * 4088, text)
     if len(text) > 20:
         pprint.pprint(text, width=30)
         for number, line in enumerate(text.splitlines()):

@@ -135,16 +135,22 @@ fn owns_draining_pod(server: &Arc<Inner>, owner: &Target) -> Result<bool> {
     let Some(owner) = server.live(owner)? else {
         return Ok(false);
     };
-    let keys = dependents(server, object::uid(&owner.value), None)?;
-    for target in keys.iter().filter_map(|key| target_at(server, key)) {
-        if server
-            .live(&target)?
-            .is_some_and(|live| grace::drains(&target.resource, &live.value))
-        {
-            return Ok(true);
+    let mut after: Option<String> = None;
+    loop {
+        let mut keys = dependents(server, object::uid(&owner.value), after.as_deref())?;
+        for target in keys.iter().filter_map(|key| target_at(server, key)) {
+            if server
+                .live(&target)?
+                .is_some_and(|live| grace::drains(&target.resource, &live.value))
+            {
+                return Ok(true);
+            }
+        }
+        after = keys.pop();
+        if after.is_none() {
+            return Ok(false);
         }
     }
-    Ok(false)
 }
 
 /// Deletes or orphans the dependents that a terminating object waits for.

@@ -10,6 +10,17 @@ use super::standing::Drain;
 use crate::field::{self, text};
 use crate::time::Timestamp;
 
+/// The group and the kind of everything that is a Pod, or has the template of one.
+pub const WORKLOADS: [(&str, &str); 8] = [
+    ("apps", "DaemonSet"),
+    ("apps", "Deployment"),
+    ("apps", "ReplicaSet"),
+    ("apps", "StatefulSet"),
+    ("batch", "CronJob"),
+    ("batch", "Job"),
+    ("", "Pod"),
+    ("", "ReplicationController"),
+];
 /// The length at which a Deployment cuts its name to make room for the hash in the name of a ReplicaSet.
 const MAX_PREFIX: usize = 242;
 /// The bounds of the pause between two looks at a Pod that drains. No watch of the host shows its end.
@@ -61,22 +72,19 @@ pub(super) fn deadline_of(pod: &Value) -> Option<Timestamp> {
 }
 
 /// Returns whether a member runs Pods, or is one. Its deletion ends only after theirs.
-pub(super) fn is_workload(key: &MemberKey) -> bool {
-    matches!(
-        key.group_kind(),
-        (
-            "apps",
-            "DaemonSet" | "Deployment" | "ReplicaSet" | "StatefulSet"
-        ) | ("batch", "CronJob" | "Job")
-            | ("", "Pod")
-    )
+#[must_use]
+pub fn is_workload(key: &MemberKey) -> bool {
+    WORKLOADS.contains(&key.group_kind())
 }
 
-/// Returns whether a Pod can need a member that its workload's latest template no longer names.
+/// Returns whether a Pod can need a member that its workload's latest template no longer names. A claim even waits for its Pods.
 pub(super) fn is_pod_input(key: &MemberKey) -> bool {
     matches!(
         key.group_kind(),
-        ("", "ConfigMap" | "Secret" | "ServiceAccount")
+        (
+            "",
+            "ConfigMap" | "PersistentVolumeClaim" | "Secret" | "Service" | "ServiceAccount"
+        )
     )
 }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use configurator_core::desired::ownership::pod_spec;
+use configurator_core::graph::pods::WORKLOADS;
 use configurator_core::request::api_version;
 use configurator_host::objects::{self, items, text};
 use kube::api::{ApiResource, ListParams};
@@ -11,17 +12,6 @@ use serde_json::Value;
 
 use super::{BoxError, World};
 
-/// The group and the kind of everything that is a Pod, or has the template of one.
-const WORKLOADS: [(&str, &str); 8] = [
-    ("apps", "DaemonSet"),
-    ("apps", "Deployment"),
-    ("apps", "ReplicaSet"),
-    ("apps", "StatefulSet"),
-    ("batch", "CronJob"),
-    ("batch", "Job"),
-    ("", "Pod"),
-    ("", "ReplicationController"),
-];
 /// The fields that refer to an object, each with its kind and the field of its name.
 const REFERENCES: [(&str, &str, &str); 7] = [
     ("configMap", "ConfigMap", "/name"),

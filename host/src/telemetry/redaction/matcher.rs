@@ -1,5 +1,6 @@
 //! Replaces secrets in texts and JSON values.
 
+use std::borrow::Cow;
 use std::cell::OnceCell;
 use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
@@ -23,7 +24,7 @@ pub(super) const HEAD: usize = 8;
 /// A part of a secret.
 pub(super) enum Part<'a> {
     /// A line or a password that looks random. It matches anywhere.
-    Line(&'a str),
+    Line(Cow<'a, str>),
     /// A line such as `kind: Config`, which is also a part of many public texts. It matches like a word.
     Phrase(&'a str),
     /// A piece of a long token. It hides the whole token in which it occurs, so the result tells nothing about the bytes beside it.
@@ -62,7 +63,7 @@ impl Matcher {
         for part in parts {
             pause_if_due();
             match part {
-                Part::Line(line) => needles.extend(distinct_escapes(line)),
+                Part::Line(line) => needles.extend(distinct_escapes(&line)),
                 Part::Phrase(line) => words.extend(distinct_escapes(line)),
                 Part::Piece(piece) => _ = pieces.insert(piece),
             }

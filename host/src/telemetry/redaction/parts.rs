@@ -1,5 +1,7 @@
 //! The parts of a secret that the host recognizes on their own, because handlers and their libraries split and cut texts.
 
+use std::borrow::Cow;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
@@ -7,6 +9,7 @@ use super::matcher::{Part, is_in_token};
 use super::presumption::{is_credential, odd_parts};
 use super::{MIN_LENGTH, Reach, trimmed};
 
+const ASSIGNMENTS: [char; 2] = [':', '='];
 const LINE_ENDS: [char; 2] = ['\n', '\r'];
 /// The length of the shortest token whose pieces count. Names and ids are shorter.
 const MIN_TOKEN: usize = 32;
@@ -46,7 +49,7 @@ pub(super) fn parts_of(secret: &str, place: Reach) -> Vec<Part<'_>> {
         }
         if has_lines {
             parts.extend(match is_odd(line) {
-                true => Some(Part::Line(line)),
+                true => Some(Part::Line(line.into())),
                 // Such a line only names a field, as the errors of servers do.
                 false if line.ends_with(':') => None,
                 false => Some(Part::Phrase(line)),
@@ -78,18 +81,67 @@ fn is_token(text: &str) -> bool {
         .all(|character| is_in_token(character) || character == '.')
 }
 
-/// Returns the values that a handler gets by parsing a line: that of a setting which names a credential, and the password of a URL.
-fn passwords_of(line: &str) -> impl Iterator<Item = &str> {
-    let is_quote = |character: char| character.is_whitespace() || "\"',".contains(character);
-    let setting = line
-        .split_once([':', '='])
-        .filter(|(name, _)| name.len() <= MAX_NAME && is_credential(name.trim_matches(is_quote)))
+/// Returns the values that a handler gets by parsing a line: those of settings which name a credential, and the passwords of URLs.
+fn passwords_of(line: &str) -> impl Iterator<Item = Cow<'_, str>> {
+    // Only the first setting can take the rest of the line, as in YAML or a file of variables.
+    let first = line
+        .split_once(ASSIGNMENTS)
+        .filter(|(name, _)| name.len() <= MAX_NAME && is_credential(name))
         .map(|(_, value)| value.trim_matches(is_quote));
-    let userinfo = line
-        .split_once("://")
-        .and_then(|(_, rest)| rest.rsplit_once('@')?.0.split_once(':'))
-        .map(|(_, password)| password);
-    (setting.into_iter().chain(userinfo)).filter(|value| value.len() >= MIN_LENGTH && is_odd(value))
+    let userinfo = (line.split("://").skip(1))
+        .flat_map(|url| [url, url.split(is_quote).next().unwrap_or(url)])
+        .filter_map(|url| Some(url.rsplit_once('@')?.0.split_once(':')?.1));
+    (first.into_iter().chain(userinfo).map(Cow::Borrowed))
+        .chain(credentials_of(line))
+        .filter(|value| value.len() >= MIN_LENGTH && is_odd(value))
+}
+
+/// Returns the value of each setting that names a credential, as in `host=db password=…` or in one line of JSON.
+fn credentials_of(mut rest: &str) -> impl Iterator<Item = Cow<'_, str>> {
+    std::iter::from_fn(move || {
+        loop {
+            let (before, after) = rest.split_once(ASSIGNMENTS)?;
+            rest = after.trim_start();
+            let mut names = before.trim_end_matches(is_quote).rsplit(is_separator);
+            if names
+                .next()
+                .is_some_and(|name| name.len() <= MAX_NAME && is_credential(name))
+                && !rest.starts_with(['{', '['])
+            {
+                let (value, length) = value_at(rest);
+                rest = rest.get(length..)?;
+                return Some(value);
+            }
+        }
+    })
+}
+
+/// Returns the value at the start of a text, without its quotes and the escapes of JSON, and its length in the text.
+fn value_at(text: &str) -> (Cow<'_, str>, usize) {
+    if text.starts_with('"') {
+        let mut strings = serde_json::Deserializer::from_str(text).into_iter::<String>();
+        if let Some(Ok(value)) = strings.next() {
+            return (value.into(), strings.byte_offset());
+        }
+    }
+    let quoted = ['"', '\'']
+        .into_iter()
+        .find_map(|quote| text.strip_prefix(quote)?.split_once(quote));
+    match quoted {
+        Some((value, after)) => (value.into(), text.len() - after.len()),
+        None => {
+            let value = text.split(is_separator).next().unwrap_or(text);
+            (value.into(), value.len())
+        }
+    }
+}
+
+fn is_quote(character: char) -> bool {
+    character.is_whitespace() || "\"',".contains(character)
+}
+
+fn is_separator(character: char) -> bool {
+    is_quote(character) || ";&?{}".contains(character)
 }
 
 fn pieces_of<'a>(line: &str) -> impl Iterator<Item = Part<'a>> {

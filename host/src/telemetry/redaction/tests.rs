@@ -219,6 +219,36 @@ fn a_password_that_a_handler_has_parsed_out_of_a_secret_is_hidden() {
 }
 
 #[test]
+fn a_password_is_hidden_at_any_place_of_its_line() {
+    for (secret, password) in [
+        ("host=db password=Zx7Tb81m sslmode=require", "Zx7Tb81m"),
+        ("host=db password='Zx7 Tb81m' user=app", "Zx7 Tb81m"),
+        ("Server=db;User Id=app;Password=Zx7Tb81m;", "Zx7Tb81m"),
+        ("jdbc:pg://db/x?user=app&password=Zx7Tb81m&a=b", "Zx7Tb81m"),
+        (
+            r#"{"host":"db","password":"Zx7\u0026\"Tb81m","a":1}"#,
+            "Zx7&\"Tb81m",
+        ),
+        (r#"{"auth":{"user":"app","pwd":"Zx7Tb81m"}}"#, "Zx7Tb81m"),
+        ("{host: db, token: Zx7Tb81m}", "Zx7Tb81m"),
+        (
+            r#"["pg://a:Zx7Tb81m@db/x","pg://b:Lq0Wv55k@db/y"]"#,
+            "Zx7Tb81m",
+        ),
+        (
+            r#"["pg://a:Zx7Tb81m@db/x","pg://b:Lq0Wv55k@db/y"]"#,
+            "Lq0Wv55k",
+        ),
+    ] {
+        let redactor = knowing(json!(secret));
+        for place in [Reach::Messages, Reach::Statuses] {
+            let shown = redactor.value(place, json!(["require", password]), "");
+            assert_eq!(shown, json!(["require", REDACTED]), "{secret}");
+        }
+    }
+}
+
+#[test]
 fn a_value_is_redacted_as_bytes_and_after_atob() {
     let mut redactor = Redactor::default();
     redactor.learn_secret(&json!({"data": {"binary": "a2V5/wCcYWLi", "text": "cMOkc3N3w7ZyZA=="}}));

@@ -17,10 +17,16 @@ use crate::graph::observation::{
 use crate::graph::plan::{Action, EntryState, Plan, PlanInput, Pruning, SetState, plan};
 use crate::time::Timestamp;
 
+/// Returns the key of a ConfigMap, unless the name starts with another kind.
 pub(super) fn key(name: &str) -> MemberKey {
+    let (group, kind) = match name.split('-').next() {
+        Some("job") => ("batch", "Job"),
+        Some("claim") => ("", "PersistentVolumeClaim"),
+        _ => ("", "ConfigMap"),
+    };
     MemberKey::Kubernetes {
-        group: String::new(),
-        kind: "ConfigMap".to_owned(),
+        group: group.to_owned(),
+        kind: kind.to_owned(),
         namespace: "shop".to_owned(),
         name: name.to_owned(),
     }

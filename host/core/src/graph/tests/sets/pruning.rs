@@ -159,6 +159,25 @@ fn members_that_an_earlier_version_removed_are_deleted_first() {
 }
 
 #[test]
+fn a_removed_workload_goes_before_what_its_pods_may_use() {
+    let mut server = Server {
+        pruning: Pruning::Suspended,
+        ..Server::default()
+    };
+    server.run(&graph(&["claim-old", "job", "settings"]));
+    server.version = 2;
+    server.run(&graph(&["job", "settings"]));
+    server.version = 3;
+    server.pruning = Pruning::Confirmed;
+    let actions = server.run(&graph(&[]));
+    let deletions = actions.lines().filter(|line| line.starts_with("delete"));
+    assert_eq!(
+        Vec::from_iter(deletions),
+        ["delete job", "delete claim-old settings"]
+    );
+}
+
+#[test]
 fn members_are_kept_according_to_their_entries_and_the_policy() {
     let with_on_delete = |name: &str, on_delete| Entry {
         on_delete,
