@@ -173,7 +173,7 @@ fn a_removed_workload_goes_before_what_its_pods_may_use() {
     let deletions = actions.lines().filter(|line| line.starts_with("delete"));
     assert_eq!(
         Vec::from_iter(deletions),
-        ["delete job", "delete claim-old settings"]
+        ["delete job", "delete claim-old", "delete settings"]
     );
 }
 
