@@ -77,6 +77,13 @@ impl Backup {
         Ok(Self(items))
     }
 
+    /// Gives all fields to the restore, as `kubectl create` does.
+    pub fn forget_managers(&mut self) {
+        for item in &mut self.0 {
+            item.object["metadata"]["managedFields"].take();
+        }
+    }
+
     /// Replaces the Secrets with those of an earlier backup.
     pub fn with_secrets_of(mut self, earlier: Self) -> Self {
         let is_secret = |item: &Item| item.resource.kind == "Secret";

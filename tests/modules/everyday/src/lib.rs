@@ -7,15 +7,19 @@ use configurator_sdk::{
 };
 
 use crate::account::{account, close, listing, look, make, rewrite};
+use crate::app::{app, farewell};
 use crate::site::Site;
 
 mod account;
+mod app;
 mod reach;
 mod site;
 
 configurator_sdk::module! {
     handlers: [
         reconciler!(reconcile),
+        reconciler!(app),
+        reconciler!(farewell),
         reconciler!(account),
         reconciler!(close),
         reconciler!(listing),

@@ -124,9 +124,12 @@ impl Stage {
         })
     }
 
-    /// Replaces the embedded API with an empty one.
-    pub async fn replace_api(&mut self) -> Result<()> {
-        let options = api_options(self.clock.unwrap(), &format!("{}-new", self.namespace));
+    /// Replaces the embedded API with an empty one. Each number gives it other uids.
+    pub async fn replace_api(&mut self, number: usize) -> Result<()> {
+        let options = api_options(
+            self.clock.unwrap(),
+            &format!("{}-new-{number}", self.namespace),
+        );
         self.server = ApiServer::open(Store::memory(), options).await?;
         self.client = Client::new(self.server.clone(), "default");
         self.servers.cluster = self.client.clone().into();

@@ -2,9 +2,11 @@
 //!
 //! A seed draws a `Combination`, a series of [`Disturbance`]s and one lasting [`Trouble`]. A set then meets `interventions`, and
 //! some clusters are lost and restored. The oracles name each broken promise.
+//! The `twin` has its own histories, which it compares with an undisturbed play.
 //! To add a feature, give `Combination` a field, use it in `tests/modules/everyday`, and state its result in `oracles`.
 
 mod admission;
+mod always;
 mod combination;
 mod dice;
 mod disturbances;
@@ -17,10 +19,12 @@ mod restore;
 mod roles;
 mod scene;
 mod troubles;
+mod twin;
 mod wire;
 mod workloads;
 
 use anyhow::{Result, ensure};
+use configurator_host::objects::text;
 use configurator_tests::controlplane::ControlPlaneOptions;
 use futures::future::join_all;
 
@@ -124,7 +128,15 @@ async fn play(scene: &mut Scene) -> Result<()> {
     }
 
     Disturbance::draw(&scene.dice).perform(scene).await?;
+    let sites = scene.list(SITE).await?;
     scene.delete_while_down().await?;
     oracles::check_cleanup(scene).await;
+    let gone = (sites.iter()).map(|site| text(site, "/metadata/uid").to_owned());
+    always::check_records(
+        &*scene.stage.servers.config,
+        &gone.collect(),
+        &scene.journal,
+    )
+    .await?;
     scene.kill_hosts().await
 }

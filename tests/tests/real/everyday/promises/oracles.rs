@@ -74,6 +74,20 @@ pub enum Promise {
     RetryAfterPauses,
     /// No log, Event, status or recording shows a credential, or the password in a command.
     SecretsStayHidden,
+    /// No request repeats without progress and without backoff.
+    RepeatsBackOff,
+    /// No record outlives what it describes.
+    NoRecordOutlives,
+    /// A history ends with the same objects, whatever interrupts the hosts.
+    InterruptionChangesNothing,
+    /// A claim that its owner keeps at the time of its deletion stays.
+    KeptClaimStays,
+    /// A generated or adopted password never changes.
+    GeneratedValueStays,
+    /// No host deletes a running Job of a live owner, or a claim during its last backup.
+    NoJobIsCutOff,
+    /// An owner that asks for a last backup at the time of its deletion gets one.
+    LastBackupRunsOnce,
 }
 
 /// Checks what must hold at every moment.

@@ -102,6 +102,7 @@ impl Scene {
             journal: journal.clone(),
             losses: 0.into(),
             refuses: false.into(),
+            repeats: Default::default(),
         });
         Ok(Self {
             sites: stage.api(SITE).await?,
@@ -155,7 +156,7 @@ impl Scene {
     pub async fn replace_cluster(&mut self) -> Result<()> {
         self.kill_hosts().await?;
         self.journal.note("the cluster is lost".into());
-        self.stage.replace_api().await?;
+        self.stage.replace_api(0).await?;
         self.configure_cluster();
         let Stage {
             client, namespace, ..

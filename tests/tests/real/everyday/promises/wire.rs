@@ -12,6 +12,7 @@ use kube::Client;
 use kube::client::Body;
 use serde_json::{Value, json};
 
+use super::always::Repeats;
 use super::combination::Combination;
 use super::dice::Dice;
 use super::journal::Journal;
@@ -34,6 +35,7 @@ pub struct Wire {
     pub losses: AtomicU32,
     /// True while admission refuses all writes of ConfigMaps.
     pub refuses: AtomicBool,
+    pub repeats: Repeats,
 }
 
 impl Wire {
@@ -65,6 +67,7 @@ impl Wire {
         let Some(access) = Access::of(&parts) else {
             return Ok(self.server().send(Request::from_parts(parts, body)).await?);
         };
+        self.repeats.check(&access, &self.journal).await;
         let Access {
             verb,
             resource,
@@ -176,7 +179,7 @@ impl Wire {
     }
 }
 
-fn failure(code: u16, reason: &str, message: &str) -> Result<Response<Body>> {
+pub fn failure(code: u16, reason: &str, message: &str) -> Result<Response<Body>> {
     respond(
         code,
         &json!({"kind": "Status", "status": "Failure", "code": code, "reason": reason, "message": message}),
