@@ -16,6 +16,7 @@ pub(crate) mod permissions;
 pub mod policy;
 mod rate_limit;
 pub(crate) mod schedule;
+pub(crate) mod schedule_past;
 pub(crate) mod scope;
 mod size;
 mod watch;
@@ -171,6 +172,16 @@ pub fn check(
         timeout: check_duration("spec.deletion.timeout", spec.deletion.timeout)?,
     };
     let mut watch = watch::watch(&spec.watch)?;
+    if spec.deletion.every_object
+        && (spec.deletion.phases.is_empty()
+            || spec.chain.is_none()
+            || !watch.starts_run(configurator_core::handler::WatchEvent::Added))
+    {
+        return Err(invalid_field(
+            "spec.deletion.everyObject",
+            "needs spec.deletion.phases, a chain, and the event Added in spec.watch.events",
+        ));
+    }
     if spec.status_conditions {
         watch.fields.keep_generation();
     }

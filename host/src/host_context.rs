@@ -47,6 +47,7 @@ pub(crate) struct HostContext {
     pub(crate) outputs: Outputs,
     pub(crate) settings: Settings,
     pub(crate) tenancy: Arc<Tenancy>,
+    pub(crate) surroundings: crate::sets::Surroundings,
     pub(crate) metrics: Arc<Metrics>,
     /// The watches of objects.
     pub(crate) informers: Informers,

@@ -18,6 +18,7 @@ use configurator_core::count::counted;
 use configurator_host::cluster::{self, Cluster};
 use configurator_host::host::DefaultPolicy;
 use configurator_host::modules::ModuleDirectory;
+use configurator_host::shards::strangers;
 use configurator_host::workloads;
 use tokio_util::sync::CancellationToken;
 
@@ -154,7 +155,8 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         Some(recorder) => host.recorder(recorder),
         None => host,
     };
-    let host = match servers::sharding(settings, client.default_namespace()) {
+    let sharding = servers::sharding(settings, client.default_namespace());
+    let host = match sharding.clone() {
         Some(sharding) => host.sharding(sharding),
         None => host,
     };
@@ -188,6 +190,15 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
             return Ok(ExitCode::SUCCESS);
         }
     };
+    if let Some(sharding) = sharding.filter(|_| is_cluster) {
+        tokio::select! {
+            found = strangers::find(&client, &*stores.config, &sharding) => found.map_or(Ok(()), Err)?,
+            () = signals.next() => {
+                stop.cancel();
+                return Ok(ExitCode::SUCCESS);
+            }
+        }
+    }
     let uses_cluster_store = stores.layout.uses_cluster();
     let host = stores.configure(settings, host);
     let host = match test_support(settings, &client) {

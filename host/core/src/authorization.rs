@@ -108,7 +108,19 @@ pub fn authorize_field_transfer(
     capabilities: &Capabilities,
     ceiling: &Ceiling,
 ) -> Result<AuthorizedOperation, AuthorizationError> {
-    let body = json!({"metadata": {"managedFields": managed_fields}});
+    let metadata = json!({"managedFields": managed_fields});
+    authorize_metadata_patch(target, &metadata, caller, capabilities, ceiling)
+}
+
+/// Authorizes a merge patch of the host that removes or transfers what an apply has written to the metadata of an object.
+pub(crate) fn authorize_metadata_patch(
+    target: &KubernetesRequest,
+    metadata: &Value,
+    caller: Caller<'_>,
+    capabilities: &Capabilities,
+    ceiling: &Ceiling,
+) -> Result<AuthorizedOperation, AuthorizationError> {
+    let body = json!({"metadata": metadata});
     let body =
         Document::of(&body).map_err(|error| AuthorizationError::Invalid(error.to_string()))?;
     let patch = KubernetesRequest {

@@ -14,6 +14,8 @@ pub mod hand_edits;
 #[doc(hidden)]
 pub mod helm_marks;
 pub mod history;
+#[doc(hidden)]
+pub mod last_word;
 pub mod managed_fields;
 pub mod marks;
 mod normalize;

@@ -64,6 +64,8 @@ pub mod plan;
 pub mod projection;
 pub mod queue;
 #[doc(hidden)]
+pub mod records;
+#[doc(hidden)]
 pub mod restore;
 pub mod retry;
 pub mod ring;

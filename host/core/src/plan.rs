@@ -83,6 +83,19 @@ impl PlannedStep {
     }
 }
 
+impl Plan {
+    /// Returns whether a request may change something. A repeatable HTTP request only reads, but a repeatable command may write.
+    pub(crate) fn writes(&self) -> bool {
+        let only_reads = |request: &Request| match &request.operation {
+            operation @ Operation::Http(_) => crate::effect::is_repeatable(operation),
+            _ => crate::rounds::is_read(request) || crate::metric::report_of(request).is_some(),
+        };
+        (self.steps.iter()).any(|step| {
+            !matches!(step.action, PlannedAction::Refuse(_)) && !only_reads(&step.request)
+        })
+    }
+}
+
 /// The context for planning requests.
 #[derive(Debug, Clone, Copy)]
 pub struct PlanRules<'a> {

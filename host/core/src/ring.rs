@@ -96,8 +96,8 @@ struct HeldShard {
     /// The time at which this host sent the last successful renewal.
     renewed_at: Timestamp,
     is_draining: bool,
-    /// True if the server rolled the shard's Lease back to an older state.
-    is_rolled_back: bool,
+    /// True if the server rolled the shard's Lease back to an older state, or another host replaced its fence.
+    is_void: bool,
 }
 
 /// A marker for the state of the ring at the time of a query to the server.
@@ -203,7 +203,7 @@ impl Ring {
         if let LeaseId::Shard(shard) = &id
             && let Some(held) = self.held.get_mut(shard)
         {
-            held.is_rolled_back = true;
+            held.is_void = true;
         }
         self.rolled_back.push(id.clone());
         self.learn(id, lease, now);
@@ -270,7 +270,7 @@ impl Ring {
                     let held = HeldShard {
                         renewed_at,
                         is_draining,
-                        is_rolled_back: false,
+                        is_void: false,
                     };
                     self.held.insert(*shard, held);
                     self.busy.insert(*shard);
@@ -291,6 +291,14 @@ impl Ring {
     pub fn on_write_failed(&mut self, id: &LeaseId, now: Timestamp) {
         self.writing.remove(id);
         self.retry_at.insert(id.clone(), now.after(self.tick()));
+    }
+
+    /// Ends the hold on a shard whose fence another host has replaced. The ring claims the shard again when its work has stopped.
+    #[doc(hidden)]
+    pub fn on_fenced_out(&mut self, shard: u16) {
+        if let Some(held) = self.held.get_mut(&shard) {
+            held.is_void = true;
+        }
     }
 
     /// Records that the shard has no more work in progress.
@@ -378,7 +386,7 @@ impl Ring {
             .held
             .iter()
             .filter(|(shard, held)| {
-                held.is_rolled_back
+                held.is_void
                     || !self.is_own_lease(&LeaseId::Shard(**shard))
                     || now >= held.renewed_at.after(self.options.lease)
             })

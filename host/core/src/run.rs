@@ -7,6 +7,7 @@
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use self::identity::{jitter, run_id};
 use self::leaf::LeafRun;
@@ -18,7 +19,7 @@ use crate::configurator::{Configurator, Phase};
 use crate::content::ContentDigest;
 use crate::document::Document;
 use crate::handler::{
-    CallFault, Event, HandlerInput, HandlerOutput, Outcome, StatusUpdate, WatchEvent,
+    CallFault, Event, HandlerInput, HandlerOutput, Outcome, StatusUpdate, Wake, WatchEvent,
 };
 
 use crate::machine::action::Role;
@@ -26,7 +27,7 @@ use crate::machine::event::LeafOutput;
 use crate::metric::{self, Sample};
 use crate::module::RunModule;
 use crate::output::{self, AppliedObjects, OutputRules};
-use crate::pipeline::HandlerRef;
+use crate::pipeline::{HandlerRef, MIN_REQUEUE};
 use crate::plan::{EarlierSuccesses, EntryId, Plan};
 use crate::queue::RunCause;
 use crate::request::{ObjectRef, SinkName};
@@ -46,8 +47,12 @@ mod endpoints;
 mod failure;
 mod identity;
 mod input;
+#[doc(hidden)]
+pub mod inquiry;
 mod leaf;
 mod links;
+#[doc(hidden)]
+pub mod member_reads;
 mod names;
 mod origin;
 mod outcome;
@@ -189,6 +194,8 @@ pub struct Run {
     /// The origins of the members, by uid.
     origins: BTreeMap<String, RunOrigin>,
     reads: names::Reads,
+    member_reads: member_reads::MemberReads,
+    inquiry: Option<inquiry::Inquiry>,
     outside: Box<outside::Outside>,
 }
 
@@ -253,6 +260,8 @@ impl Run {
             cause: RunCause::default(),
             origins: BTreeMap::new(),
             reads: names::Reads::default(),
+            member_reads: member_reads::MemberReads::default(),
+            inquiry: None,
             outside: Box::default(),
         }
     }
@@ -508,7 +517,7 @@ impl Run {
         };
         if let Some(leaf) = &mut self.leaf {
             leaf.output = Some(LeafOutput {
-                outcome: output.outcome.clone(),
+                outcome: outcome_after(output.outcome.clone(), now.since(self.entered_at)),
                 next: output.next,
                 data: output.data,
                 progress: output.progress,
@@ -534,6 +543,7 @@ impl Run {
             let names = requests
                 .iter()
                 .flat_map(|request| [Some(&request.name), request.group_by.as_ref()]);
+            self.member_reads.is_due = true;
             self.set = SetProgress::Returned(Arc::new(SetRequest {
                 set,
                 taken_names: names.flatten().cloned().collect(),
@@ -590,6 +600,18 @@ impl Run {
         self.effects.events.extend(events);
         self.effects.samples.extend(samples);
     }
+}
+
+/// Takes the time that has passed since the handler's `now` off the delay of its outcome. A delay never becomes none.
+fn outcome_after(mut outcome: Outcome, passed: Duration) -> Outcome {
+    if let Outcome::Again(Some(delay))
+    | Outcome::Wait(Wake {
+        after: Some(delay), ..
+    }) = &mut outcome
+    {
+        *delay = delay.saturating_sub(passed).max(MIN_REQUEUE.min(*delay));
+    }
+    outcome
 }
 
 #[cfg(test)]

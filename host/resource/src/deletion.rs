@@ -28,6 +28,14 @@ pub struct DeletionSpec {
     /// and secrets) that the host maintains for one watched object, its owner. Defaults to `Block`, and to `Keep` in the short form.
     #[serde(default)]
     pub sets: SetsDeletionSpec,
+    /// If true, the deletion phases run for every watched object. Otherwise, they are certain only for an object for which a handler has
+    /// returned a status, a set or a request that writes. Use this for an operator that only cleans up.
+    #[serde(
+        default,
+        rename = "everyObject",
+        skip_serializing_if = "std::ops::Not::not"
+    )]
+    pub every_object: bool,
 }
 
 /// The action to take on the sets of a deleted Configurator. The Configurator remains until it has no sets. The action calls no handlers.
@@ -72,6 +80,7 @@ impl Default for DeletionSpec {
             by: DeletionBySpec::default(),
             phases: Vec::new(),
             timeout: no_timeout(),
+            every_object: false,
             sets: SetsDeletionSpec::default(),
         }
     }

@@ -291,6 +291,12 @@ impl Reconciler {
             }
         };
         let removed = removing.await;
+        let deleted = self.desired.borrow().clone();
+        if deleted.spec.watch.schedule.is_some()
+            && deleted.spec.deletion.sets != resource::SetsDeletionSpec::Keep
+        {
+            crate::declaration::schedule_past::forget(&*self.host.stores.config_store, &key).await;
+        }
         self.release_claim(&uid).await;
         if let Err(fault) = removed {
             tracing::warn!(configurator = %key, %fault, "the records of the Configurator could not be removed; the host retries at its next start");

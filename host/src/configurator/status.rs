@@ -47,6 +47,9 @@ pub struct ObservedState {
     pub running: Option<(i64, String)>,
     /// True if the Configurator is suspended, so that no new runs start.
     pub is_suspended: bool,
+    /// True if the running generation has `deletion.everyObject`.
+    #[doc(hidden)]
+    pub claims_every_object: bool,
     /// The reason why the newest generation does not run.
     pub refusal: Option<Refusal>,
     /// The digest of the stable module, or of the module that was stable before the host started.

@@ -15,6 +15,7 @@ use tokio_util::sync::CancellationToken;
 use super::kinds::{KindEvent, Scope, watch_both};
 use super::reconciler::{self, RETRY_ANNOTATION, ReconcilerHandle};
 use crate::declaration::FlowSet;
+use crate::declaration::schedule_past;
 use crate::deletion::holders::KINDS_ANNOTATION;
 use crate::deletion::sweep::sweep;
 use crate::host_context::HostContext;
@@ -176,7 +177,7 @@ impl Supervisor {
         }
         match update {
             Update::Applied(object) => self.apply(object),
-            Update::Deleted(object) => self.stop_reconciler(&key_of(&object)),
+            Update::Deleted(object) => self.on_deleted(&key_of(&object)),
             Update::Listed(listed) => self.on_listed(scope, &listed),
             Update::Failed(error) => {
                 self.host
@@ -192,20 +193,24 @@ impl Supervisor {
                 self.report_watch_error();
             }
         }
+        let has_answered = |scope| self.listed.contains(scope) || self.errors.contains_key(scope);
+        if Scope::ALL.iter().all(has_answered) {
+            self.host.surroundings.set_listed();
+        }
+    }
+
+    fn on_deleted(&mut self, key: &ObjectRef) {
+        self.host.surroundings.forget(key);
+        self.stop_reconciler(key);
     }
 
     /// Handles the end of the listing of one kind.
     fn on_listed(&mut self, scope: Scope, listed: &BTreeSet<ObjectRef>) {
         let is_gone =
             |key: &&ObjectRef| Scope::of(&key.namespace) == scope && !listed.contains(*key);
-        let out_of_scope: Vec<ObjectRef> =
-            self.out_of_scope.keys().filter(is_gone).cloned().collect();
-        for key in out_of_scope {
-            self.forget_out_of_scope(&key);
-        }
-        let gone: Vec<ObjectRef> = self.running.keys().filter(is_gone).cloned().collect();
-        for key in gone {
-            self.stop_reconciler(&key);
+        let known = self.out_of_scope.keys().chain(self.running.keys());
+        for key in Vec::from_iter(known.filter(is_gone).cloned()) {
+            self.on_deleted(&key);
         }
         self.listed.insert(scope);
         if self.listed.len() < Scope::ALL.len() {
@@ -292,10 +297,12 @@ impl Supervisor {
     }
 
     fn apply(&mut self, Stored(mut resource): Stored<Configurator>) {
-        // These fields are as large as the rest of the resource, and the host never reads them.
-        resource.metadata.managed_fields = None;
+        // These fields are as large as the rest of the resource.
+        schedule_past::reduce_managers(&mut resource.metadata);
         resource.annotations_mut().remove(LAST_APPLIED);
-        self.apply_resource(resource.key(), Arc::new(resource.resolved()));
+        let resource = resource.resolved();
+        self.host.surroundings.declare(&resource);
+        self.apply_resource(resource.key(), Arc::new(resource));
     }
 
     fn apply_resource(&mut self, key: ObjectRef, resource: Arc<Configurator>) {

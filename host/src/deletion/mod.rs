@@ -3,4 +3,5 @@
 pub mod finalizer;
 pub mod holders;
 pub(crate) mod partitions;
+mod retained;
 pub(crate) mod sweep;

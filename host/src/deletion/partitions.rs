@@ -10,9 +10,11 @@ use std::time::Duration;
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
 use configurator_core::partition::succession::{Fate, StoredPartition, Succession};
+use configurator_core::records::Family;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 
+use super::retained;
 use crate::clock::sleep_until;
 use crate::host_context::HostContext;
 use crate::records::partitions::held_message;
@@ -68,12 +70,19 @@ pub(crate) async fn run(host: Arc<HostContext>) {
         host: &host,
         records: &gate.records,
         scan_at: None,
+        sweep_at: None,
         due: BTreeMap::new(),
         warnings: BTreeMap::new(),
         published: BTreeSet::new(),
     };
     loop {
-        let next = cleaner.due.values().copied().chain(cleaner.scan_at).min();
+        let next = cleaner
+            .due
+            .values()
+            .copied()
+            .chain(cleaner.scan_at)
+            .chain(cleaner.sweep_at)
+            .min();
         tokio::select! {
             biased;
             Ok(()) = namespaces.changed() => {
@@ -101,6 +110,8 @@ struct Cleaner<'a> {
     host: &'a HostContext,
     records: &'a Records,
     scan_at: Option<Timestamp>,
+    /// The time of the next look at the records under `retained/`, apart from the scans.
+    sweep_at: Option<Timestamp>,
     /// The time of the next check, by name.
     due: BTreeMap<String, Timestamp>,
     warnings: BTreeMap<String, Warnings>,
@@ -127,16 +138,16 @@ impl Cleaner<'_> {
         }
     }
 
-    async fn on_deleted(&self, name: &str, uid: &str) -> Result<(), Fault> {
+    async fn on_deleted(&mut self, name: &str, uid: &str) -> Result<(), Fault> {
         self.host.stores.partitions.forget(name);
         if !self.host.settings.detects_restores {
             self.records.delete_data(name, uid, &[]).await?;
+            return retained::sweep(self.host).await.map(drop);
         }
-        self.write(
-            uid,
-            [Write::DeletePrefix(crate::sets::retained_prefix(name))],
-        )
-        .await
+        // One sweep serves all namespaces that go together.
+        let soon = self.host.clock.now().after(RECHECK_DELAY);
+        self.sweep_at = Some(self.sweep_at.map_or(soon, |at| at.min(soon)));
+        Ok(())
     }
 
     fn schedule(&mut self, name: &str, at: Timestamp) {
@@ -152,6 +163,13 @@ impl Cleaner<'_> {
         let now = self.host.clock.now();
         if self.scan_at.is_some_and(|at| at <= now) {
             self.scan(now).await;
+            self.sweep_at = Some(now);
+        }
+        if self.sweep_at.is_some_and(|at| at <= now) {
+            self.sweep_at = retained::sweep(self.host).await.unwrap_or_else(|fault| {
+                tracing::warn!(%fault, "the records of retained members cannot be checked; the host retries");
+                Some(now.after(WAIT_INTERVAL))
+            });
         }
         for (name, _) in Vec::from_iter(self.due.extract_if(.., |_, at| *at <= now)) {
             match self.check(&name).await {
@@ -348,5 +366,5 @@ fn is_same_cluster(before: &NamespaceSet, after: &NamespaceSet) -> bool {
 
 /// Returns the key with the start of a grace period.
 fn warning_key(name: &str, uid: &str) -> String {
-    format!("orphans/{name}/{uid}")
+    format!("{}{name}/{uid}", Family::Orphans.prefix())
 }

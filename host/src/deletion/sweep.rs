@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
+use configurator_core::records::{AtUninstall, Family};
 use configurator_core::request::ObjectRef;
 use kube::ResourceExt as _;
 use kube::api::{ApiResource, ListParams};
@@ -36,7 +37,7 @@ struct Names {
     uids: BTreeSet<String>,
 }
 
-/// Removes the ledger and the idempotency records of the Configurator that had this uid. With sharding, only the host that holds the uid's
+/// Removes the records that end with the Configurator that had this uid. With sharding, only the host that holds the uid's
 /// shard does this.
 ///
 /// # Errors
@@ -46,15 +47,17 @@ pub(crate) async fn remove_records(host: &HostContext, uid: &str) -> Result<(), 
         return Ok(());
     };
     let fences = Permit::fences_of(permit.as_ref());
-    let ledger = Ledger::new(host.stores.config_store.clone(), uid);
-    ledger.remove_all(fences).await?;
-    let origins = Write::DeletePrefix(format!("{ORIGINS}{uid}/"));
-    host.stores
-        .config_store
-        .write(vec![origins], fences)
-        .await?;
-    Effects::remove_all(host.stores.config_store.as_ref(), uid, fences).await?;
-    remove_modules(host, uid).await
+    for family in Family::ALL {
+        match family.row().at_uninstall {
+            AtUninstall::Deleted | AtUninstall::DeletedOrRetired => {
+                let write = Write::DeletePrefix(format!("{}{uid}/", family.prefix()));
+                host.stores.config_store.write(vec![write], fences).await?;
+            }
+            AtUninstall::WithRevision => remove_modules(host, uid).await?,
+            AtUninstall::Retired | AtUninstall::WithSets | AtUninstall::Stays => {}
+        }
+    }
+    Ok(())
 }
 
 /// Removes the stored modules of a Configurator whose last good revision is gone.

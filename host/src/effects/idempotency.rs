@@ -22,6 +22,7 @@ use configurator_core::configurator::Configurator;
 use configurator_core::digest::digest_of;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::Write;
+use configurator_core::records::Family;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore::Identity;
 use configurator_core::run::{Run, RunMember};
@@ -42,7 +43,7 @@ use crate::sinks::cipher::Cipher;
 use crate::sinks::configstore::{ConfigStore, Fence, segments_below};
 
 /// The prefix of causes and requests in the config store.
-pub(crate) const EFFECTS: &str = "effects/";
+pub(crate) const EFFECTS: &str = Family::Effects.prefix();
 /// The last segment of the key of a cause.
 const CAUSE: &str = "cause";
 /// The number of objects in a batch whose causes the host reads concurrently.
@@ -203,19 +204,6 @@ impl Effects {
     /// Fails if the config store cannot be read.
     pub(crate) async fn owners(store: &dyn ConfigStore) -> Result<BTreeSet<String>, Fault> {
         segments_below(store, EFFECTS).await
-    }
-
-    /// Removes all stored data about the objects of a deleted Configurator.
-    ///
-    /// # Errors
-    /// Fails if the config store cannot be written.
-    pub(crate) async fn remove_all(
-        store: &dyn ConfigStore,
-        configurator_uid: &str,
-        fences: &[Fence],
-    ) -> Result<(), Fault> {
-        let prefix = format!("{EFFECTS}{configurator_uid}/");
-        store.write(vec![Write::DeletePrefix(prefix)], fences).await
     }
 
     /// Reads the effects of the run's objects, unless the run already has them. Returns the writes that must precede the requests of these

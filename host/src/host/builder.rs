@@ -630,6 +630,7 @@ impl HostBuilder {
         let webhooks = self
             .webhooks
             .map(|caller| Webhooks::new(caller, retrying_client.clone(), clock.clone()));
+        let namespaces = Namespaces::default();
         let context = Arc::new(HostContext {
             arrivals: Arc::default(),
             first_readiness: FirstReadiness::new(shards.clone(), webhooks.clone()),
@@ -641,8 +642,9 @@ impl HostBuilder {
                 reviews: Arc::new(Semaphore::new(MAX_REVIEWS)),
                 run_rates,
                 quota_usage: QuotaUsage::default(),
-                namespaces: Namespaces::default(),
+                namespaces: namespaces.clone(),
             }),
+            surroundings: crate::sets::Surroundings::new(namespaces),
             shards,
             claims,
             flows: watch::Sender::new(None),

@@ -15,22 +15,21 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::Write;
 use configurator_core::machine::memento::Memento;
+use configurator_core::records::{AtUninstall, Family};
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::effects::idempotency::EFFECTS;
 use crate::objects;
-use crate::records::identity::ORIGINS;
 use crate::records::seal::random;
 use crate::resource::segment_of;
 use crate::sinks::configstore::{Condition, ConfigStore, Fence, segments_below};
 
-const REVISIONS: &str = "revisions/";
-const STATES: &str = "states/";
-const TREES: &str = "trees/";
-const RETIRED: &str = "retired/";
+const REVISIONS: &str = Family::Revisions.prefix();
+const STATES: &str = Family::States.prefix();
+const TREES: &str = Family::Trees.prefix();
+const RETIRED: &str = Family::Retired.prefix();
 
 /// The record of one object's state. It determines which states the host accepts: the recorded state, and later states that name it as
 /// their base.
@@ -234,10 +233,15 @@ impl StateRecords {
             key.as_str(),
             retired_at.as_millis().to_string(),
         )];
-        // The owner of the last two is the uid of a Configurator.
-        let prefixes = [REVISIONS, STATES, TREES, EFFECTS, ORIGINS]
-            .map(|prefix| format!("{prefix}{}/", self.owner));
-        let writes = prefixes.into_iter().map(Write::DeletePrefix);
+        // The owner is the name of a Configurator, or the uid of a missing one.
+        let families = Family::with(|row| {
+            matches!(
+                row.at_uninstall,
+                AtUninstall::Retired | AtUninstall::DeletedOrRetired
+            )
+        });
+        let writes = (families.filter(|family| *family != Family::Retired))
+            .map(|family| Write::DeletePrefix(format!("{}{}/", family.prefix(), self.owner)));
         let writes = writes.chain([Write::Delete(key)]).collect();
         let removal = self.config.write_if(writes, &is_retired, fences);
         removal.await.map(drop)

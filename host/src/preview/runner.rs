@@ -144,6 +144,7 @@ impl<'a> Runner<'a> {
                 inventories,
                 ServedKinds::new(host_client),
                 stores,
+                host.surroundings.clone(),
                 SetMetrics::default(),
                 false,
             ),

@@ -12,6 +12,7 @@ use std::sync::{Arc, Weak};
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
 use configurator_core::lifecycle::LedgerEntry;
+use configurator_core::records::Family;
 use configurator_core::request::ObjectRef;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -21,7 +22,7 @@ use crate::records::seal::random;
 use crate::sinks::configstore::{Condition, ConfigStore, Fence, segments_below};
 
 /// The prefix of records in the config store.
-const PREFIX: &str = "ledger/";
+const PREFIX: &str = Family::Ledger.prefix();
 
 /// The ledger of one Configurator.
 #[derive(Clone)]

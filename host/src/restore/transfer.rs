@@ -5,6 +5,7 @@ use configurator_core::fault::Fault;
 use configurator_core::glob;
 use configurator_core::machine::state::State;
 use configurator_core::partition::{NAMESPACES, strip_partition};
+use configurator_core::records::{AtRestore, Family};
 use configurator_core::restore::{self, Claim, Identity, Keeps, Signs, Verdict};
 use kube::api::ApiResource;
 use serde_json::json;
@@ -320,8 +321,8 @@ impl<'a> Transfer<'a> {
     async fn write(
         self,
         mut record: OriginRecord,
-        inventory: Option<RestoredInventory>,
-        state: Option<State>,
+        mut inventory: Option<RestoredInventory>,
+        mut state: Option<State>,
     ) -> Result<(), Fault> {
         let Detector {
             configurator,
@@ -334,39 +335,49 @@ impl<'a> Transfer<'a> {
         let previous = record.previous.clone();
         origins.write(uid, &record).await?;
         origins.assume(uid, record.clone());
-        if let Some((inventories, inventory)) = inventories.as_ref().zip(inventory) {
-            inventories.carry(inventory, &previous.uid, uid).await?;
-        }
-        if let Some(states) = self.states {
-            states.carry(&key, &previous.uid, uid, state).await?;
-            commands::delete_restored(self.restore.client, &configurator.key, &key, uid).await?;
-        }
-        if restore::is_sealed(configurator) {
-            // Hosts will see the object with its new mark.
-            let marks = &self.detector.marks;
-            let mark = marks.text(&key, uid).await?;
-            let mut marked = json!(self.object);
-            json_patch::merge(
-                &mut marked,
-                &json!({"metadata": {"annotations": {&marks.annotation: mark}}}),
-            );
-            let marked: LazyObject = serde_json::from_str(&marked.to_string()).map_err(invalid)?;
-            let observed = marked.observe(configurator, "").map_err(invalid)?;
-            Effects::carry(
-                &**config,
-                &previous,
-                &origins.current(uid),
-                observed.content,
-            )
-            .await?;
-        }
-        let deletion = &configurator.deletion;
-        if (deletion.detection == DeletionDetection::Ledger || configurator.has_namespace_sets())
-            && deletion.is_handled()
-        {
-            Ledger::new(config.clone(), &configurator.uid)
-                .carry(&key, &previous.uid, uid)
-                .await?;
+        let has_ledger = configurator.deletion.is_handled()
+            && (configurator.deletion.detection == DeletionDetection::Ledger
+                || configurator.has_namespace_sets());
+        for family in Family::with(|row| row.at_restore == AtRestore::WithObject) {
+            match family {
+                Family::Sets => {
+                    if let Some((inventories, inventory)) =
+                        inventories.as_ref().zip(inventory.take())
+                    {
+                        inventories.carry(inventory, &previous.uid, uid).await?;
+                    }
+                }
+                Family::Revisions => {
+                    if let Some(states) = self.states {
+                        states.carry(&key, &previous.uid, uid, state.take()).await?;
+                        commands::delete_restored(
+                            self.restore.client,
+                            &configurator.key,
+                            &key,
+                            uid,
+                        )
+                        .await?;
+                    }
+                }
+                Family::Effects if restore::is_sealed(configurator) => {
+                    self.carry_effects(&previous).await?
+                }
+                Family::Ledger if has_ledger => {
+                    let ledger = Ledger::new(config.clone(), &configurator.uid);
+                    ledger.carry(&key, &previous.uid, uid).await?;
+                }
+                // States come along with their revisions.
+                Family::Effects | Family::Ledger | Family::States => {}
+                Family::Members
+                | Family::Trees
+                | Family::Retired
+                | Family::Origins
+                | Family::Modules
+                | Family::Retained
+                | Family::Partitions
+                | Family::Orphans
+                | Family::Fences => {}
+            }
         }
         record.is_complete = true;
         origins.write(uid, &record).await?;
@@ -377,6 +388,27 @@ impl<'a> Transfer<'a> {
             states.records().forget(&previous.uid, &[]).await?;
         }
         self.mark().await
+    }
+
+    async fn carry_effects(self, previous: &Identity) -> Result<(), Fault> {
+        let Detector {
+            configurator,
+            config,
+            origins,
+            marks,
+            ..
+        } = self.detector;
+        // Hosts will see the object with its new mark.
+        let uid = self.object.uid();
+        let mark = marks.text(&self.object.key(), uid).await?;
+        let mut marked = json!(self.object);
+        json_patch::merge(
+            &mut marked,
+            &json!({"metadata": {"annotations": {&marks.annotation: mark}}}),
+        );
+        let marked: LazyObject = serde_json::from_str(&marked.to_string()).map_err(invalid)?;
+        let observed = marked.observe(configurator, "").map_err(invalid)?;
+        Effects::carry(&**config, previous, &origins.current(uid), observed.content).await
     }
 
     /// Writes the new mark, which makes running hosts examine the object again.

@@ -20,8 +20,8 @@ use configurator_core::request::ObjectRef;
 use configurator_core::result::RequestResult;
 use configurator_core::retry::Attempts;
 use configurator_core::run::{
-    Call, Chain, DepartedMember, Finish, Pause, Run, RunEnd, RunOutcome, SetOutcome, SetRequest,
-    Step, UnreadyPlan, host_failure,
+    Call, Chain, DepartedMember, Finish, Pause, Run, RunEnd, RunMember, RunOutcome, SetOutcome,
+    SetRequest, Step, UnreadyPlan, host_failure,
 };
 use configurator_core::time::Timestamp;
 use configurator_guest::module::Module;
@@ -32,7 +32,7 @@ pub use self::context::RunContext;
 use super::interruption::Interruption;
 use super::sending::Sending;
 use super::slots::SlotUser;
-use super::steps::{Next, Performer, no_sets_failure, run_steps};
+use super::steps::{Next, Performer, no_sets_failure, read_members, run_steps};
 use crate::effects::endpoints::pacing::Admission;
 use crate::effects::idempotency::RunEffects;
 use crate::effects::open_call::OpenCall;
@@ -213,17 +213,21 @@ impl Driver {
             let reaction = fault.kind.reaction();
             step = Step::Finish(self.run.restart(host_failure(fault, reaction)));
         }
+        if self.context.claims_every_object
+            && matches!(step, Step::Call(_))
+            && let Err(fault) = Box::pin(self.claim(self.run.members())).await
+        {
+            self.recording = None;
+            let reaction = fault.kind.reaction();
+            step = Step::Finish(self.run.restart(host_failure(fault, reaction)));
+        }
         let end = run_steps(&mut self, step).await;
         self.end(end).await
     }
 
     /// Executes reads, some of which may ask for members of the object's set.
     async fn execute_reads(&mut self, plan: &Plan) -> Step {
-        let answered = match self.set_run() {
-            Some(set_run) => set_run.read_members(plan).await,
-            None => Ok(None),
-        };
-        match answered {
+        match read_members(self, plan).await {
             Ok(answered) => self.execute(answered.as_ref().unwrap_or(plan)).await,
             Err(failure) => self.run.on_host_failure(failure),
         }
@@ -277,13 +281,19 @@ impl Driver {
 
     /// Ensures, before the first side effect, that the host will notice a deletion of these objects.
     async fn track_for_deletion(&self, plan: &Plan) -> Result<(), Fault> {
-        if self.run.chain() == Chain::Deletion || !plan.steps.iter().any(PlannedStep::is_effect) {
+        match plan.steps.iter().any(PlannedStep::is_effect) {
+            true => self.claim(self.run.members()).await,
+            false => Ok(()),
+        }
+    }
+
+    /// Ensures that the cleanup runs for these objects, even if they are deleted while no host watches.
+    async fn claim(&self, members: &[RunMember]) -> Result<(), Fault> {
+        if self.run.chain() == Chain::Deletion || self.run.is_inquiry() {
             return Ok(());
         }
         if let Some(ledger) = &self.context.ledger {
-            let objects: Vec<(ObjectRef, String)> = self
-                .run
-                .members()
+            let objects: Vec<(ObjectRef, String)> = members
                 .iter()
                 .map(|member| (member.key.clone(), member.uid.clone()))
                 .collect();
@@ -292,18 +302,18 @@ impl Driver {
         }
         // Without a cleanup, only a set needs the finalizer, and `reconcile` places it.
         if self.context.finalizer.is_some() && self.run.configurator().deletion.is_handled() {
-            Box::pin(self.place_finalizer()).await?;
+            Box::pin(self.place_finalizer(members)).await?;
         }
         Ok(())
     }
 
     /// Places the finalizer on the objects, and returns whether any object lacked it before.
-    async fn place_finalizer(&self) -> Result<bool, Fault> {
+    async fn place_finalizer(&self, members: &[RunMember]) -> Result<bool, Fault> {
         let Some(finalizer) = &self.context.finalizer else {
             return Ok(false);
         };
         let mut is_new = false;
-        for member in self.run.members() {
+        for member in members {
             self.wait_for_permit().await;
             // An object with only some of its fields may lack the finalizers of others, which the patch would then remove.
             let observed = match self.run.configurator().watch.fields.keeps_all() {
@@ -323,6 +333,7 @@ impl Driver {
         if !self.needs_mark
             || self.context.restores.is_none()
             || self.run.is_leaf()
+            || self.run.is_inquiry()
             || self.run.chain() == Chain::Deletion
         {
             return;
@@ -419,6 +430,21 @@ impl Driver {
 impl Performer for Driver {
     type End = RunEnd;
 
+    fn run(&mut self) -> &mut Run {
+        &mut self.run
+    }
+
+    fn now(&self) -> Timestamp {
+        self.context.clock.now()
+    }
+
+    fn replace_run(&mut self, run: Run) -> Run {
+        // The phases of a cleanup are over, so neither run needs what the other has stored or paused.
+        self.effects = RunEffects::default();
+        self.open_call.end();
+        std::mem::replace(&mut self.run, run)
+    }
+
     fn before_step(&mut self, step: &Step) {
         match step {
             Step::Call(_) => {}
@@ -456,7 +482,7 @@ impl Performer for Driver {
             Ok(()) if self.needs_no_finalizer() => (Ok(false), None),
             Ok(()) => {
                 let check = async { self.set_run()?.check_if_new(request).await };
-                futures::future::join(self.place_finalizer(), check).await
+                futures::future::join(self.place_finalizer(self.run.members()), check).await
             }
             Err(fault) => (Err(fault), None),
         };
@@ -491,7 +517,7 @@ impl Performer for Driver {
         self.needs_mark |= !self.needs_no_finalizer();
         // The empty set may have turned out to have an inventory.
         match self.run.has_empty_set() && !self.needs_no_finalizer() {
-            true => match self.place_finalizer().await {
+            true => match self.place_finalizer(self.run.members()).await {
                 Ok(_) => outcome,
                 Err(fault) => SetOutcome::Failed(Failure::of_request("desired", fault)),
             },

@@ -15,23 +15,24 @@ use std::sync::Arc;
 use configurator_core::configurator::{Configurator, Schedule};
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
+use configurator_core::queue::schedule::SchedulePast;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
-use kube::api::ObjectMeta;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use crate::declaration::schedule_past::DeclaredSchedule;
 use crate::effects::idempotency::EFFECTS;
 use crate::sinks::configstore::{Condition, ConfigStore, Fence};
 
 /// The ticks of one Configurator with a schedule.
 pub(crate) struct TickRecords {
-    /// The creation time of the Configurator.
-    pub declared_at: Timestamp,
+    declared: DeclaredSchedule,
+    /// `None` until the host has read the records.
+    past: Mutex<Option<SchedulePast>>,
     store: Arc<dyn ConfigStore>,
     prefix: String,
-    schedule: Schedule,
     known: Mutex<Known>,
 }
 
@@ -65,12 +66,17 @@ impl TickRecords {
     pub(crate) fn new(
         store: Arc<dyn ConfigStore>,
         configurator: &Configurator,
-        declared: &ObjectMeta,
+        created_at: Timestamp,
+        changed_at: Option<Timestamp>,
     ) -> Option<Self> {
-        let created = declared.creation_timestamp.as_ref();
         Some(Self {
-            schedule: configurator.watch.schedule.clone()?,
-            declared_at: Timestamp::from_millis(created.map_or(0, |time| time.0.as_millisecond())),
+            declared: DeclaredSchedule {
+                configurator: configurator.key.clone(),
+                schedule: configurator.watch.schedule.clone()?,
+                created_at,
+                changed_at,
+            },
+            past: Mutex::default(),
             store,
             prefix: format!("{EFFECTS}{}/", configurator.uid),
             known: Mutex::default(),
@@ -78,16 +84,30 @@ impl TickRecords {
     }
 
     pub(crate) const fn is_enabled(&self) -> bool {
-        self.schedule.catch_up
+        self.declared.schedule.catch_up
+    }
+
+    /// Returns the creation time of this Configurator, as opposed to an earlier one with its name.
+    pub(crate) const fn created_at(&self) -> Timestamp {
+        self.declared.created_at
+    }
+
+    pub(crate) fn past(&self) -> SchedulePast {
+        (*self.past.lock()).unwrap_or(SchedulePast::starting_at(self.created_at()))
     }
 
     /// Reads the records, before the host lists the objects. Starts them anew for a new schedule.
     pub(crate) async fn load(&self, now: Timestamp) -> Result<(), Fault> {
+        let past = self.declared.load(&*self.store, now).await?;
+        *self.past.lock() = Some(past);
+        if !self.is_enabled() {
+            return Ok(());
+        }
         let mut stored: HashMap<String, String> =
             self.store.scan(&self.prefix).await?.into_iter().collect();
         let Schedule {
             cron, time_zone, ..
-        } = self.schedule.clone();
+        } = self.declared.schedule.clone();
         let text = stored.remove(&self.start_key());
         let start = text
             .as_deref()

@@ -78,6 +78,7 @@ impl<'a> Abandonment<'a> {
                 self.storage.stamp(&mut set).await?;
                 if awaits_successor {
                     self.storage.keep(&set).await?;
+                    set.has_copy = true;
                 }
                 set.members.retain_all();
                 set.retry_unserved_kinds();

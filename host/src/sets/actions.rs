@@ -25,6 +25,7 @@ use tracing::Instrument as _;
 use super::containers::Survivors;
 use super::context::SetContext;
 use super::events::SetEvents;
+use super::inventory::kept::is_unmarked;
 use super::inventory::receipts::Receipt;
 use super::kinds::{KindName, ServedKind, ServedKinds};
 use super::live::{LiveSet, object_of};
@@ -32,6 +33,7 @@ use super::member_cache::MemberCache;
 use super::planning::Goal;
 use super::refusals::Refusal;
 use super::registry::Sets;
+use super::release::Release;
 use super::requests::{MemberRequests, Target};
 use super::snapshot::{ReadSource, generation};
 use super::stores::{Stores, if_found};
@@ -82,6 +84,8 @@ pub(super) struct PreparedAction {
     pub(super) is_headless: bool,
     /// True if the member is a workload whose Pods have a ServiceAccount.
     pub(super) names_account: bool,
+    /// The release from which an update takes the member back.
+    pub(super) returns_from: Option<Release>,
     /// The nonce of a member whose uid the inventory does not have yet.
     pub(super) unconfirmed: Option<String>,
     pub(super) step: PreparedStep,
@@ -109,7 +113,7 @@ pub(super) enum PreparedStep {
         /// True if a mark of Helm can keep the member.
         is_of_release: bool,
     },
-    Release,
+    Release(Release),
 }
 
 /// An entry, and the marks to put on its object.
@@ -211,7 +215,11 @@ impl PreparedAction {
                 is_marked_for_pruning,
                 is_of_release: live.seen.get(key).is_some_and(|seen| seen.is_of_release),
             },
-            Action::Release(..) => PreparedStep::Release,
+            Action::Release(..) => PreparedStep::Release(match goal {
+                Goal::Desired(..) => Release::Dropped,
+                Goal::Empty(..) if live.has_copy => Release::Kept,
+                Goal::Empty(..) => Release::Final,
+            }),
             _ => PreparedStep::Observe,
         };
         let seen = live.seen.get(key);
@@ -225,6 +233,14 @@ impl PreparedAction {
             has_replicas: seen.is_some_and(|seen| seen.replicas.is_some()),
             is_headless: seen.is_some_and(|seen| seen.is_headless),
             names_account: seen.is_some_and(|seen| seen.names_account),
+            returns_from: (live.members.standing(key))
+                .filter(|standing| {
+                    standing.is_released && matches!(step, PreparedStep::Update { .. })
+                })
+                .map(|_| match is_unmarked(member) {
+                    true => Release::Kept,
+                    false => Release::Dropped,
+                }),
             unconfirmed: member
                 .filter(|member| member.uid.is_none())
                 .map(|member| member.nonce.clone()),
@@ -288,8 +304,14 @@ impl<'a> MemberActions<'a> {
             }
             _ => {
                 start.await;
-                if let PreparedStep::Release = prepared.step {
-                    Box::pin(self.record_retained(key)).await?;
+                match prepared.step {
+                    // The copy of the inventory protects the containers, but not from an earlier release.
+                    PreparedStep::Release(Release::Kept) if !key.is_volume() => {}
+                    PreparedStep::Release(_) => Box::pin(self.record_retained(key)).await?,
+                    _ if prepared.returns_from == Some(Release::Dropped) => {
+                        Box::pin(self.forget_retained(key)).await?
+                    }
+                    _ => {}
                 }
                 match key.partition() {
                     None => Box::pin(self.attempt(&prepared)).await,
@@ -351,7 +373,7 @@ impl<'a> MemberActions<'a> {
             if let PreparedStep::Observe
             | PreparedStep::Mark(_)
             | PreparedStep::Delete { .. }
-            | PreparedStep::Release = prepared.step
+            | PreparedStep::Release(_) = prepared.step
             {
                 self.kinds.check_undefined(key).await?;
             }
@@ -382,7 +404,7 @@ impl<'a> MemberActions<'a> {
                 is_drift,
             } => {
                 if *is_marked_for_pruning {
-                    self.send(key, &requests.unmark(member, uid)?).await?;
+                    self.unmark(member, uid).await?;
                 }
                 let update = super::updates::Update::new(self, member, entry, uid)?;
                 if *is_drift
@@ -398,14 +420,7 @@ impl<'a> MemberActions<'a> {
                 }
                 update.run(prepared, *is_adopted, *is_drift).await
             }
-            PreparedStep::Mark(set) => {
-                let Some(live) = self.read(member).await? else {
-                    return Ok(ActionOutcome::Observed(None, ReadSource::Read));
-                };
-                self.write(member, &requests.mark(member, &live, *set)?)
-                    .await?;
-                self.observe(member).await
-            }
+            PreparedStep::Mark(set) => self.mark(member, *set).await,
             PreparedStep::Delete {
                 uid,
                 purpose,
@@ -435,20 +450,7 @@ impl<'a> MemberActions<'a> {
                     _ => self.observe(member).await,
                 }
             }
-            PreparedStep::Release => {
-                let Some(live) = self.read(member).await? else {
-                    return Ok(ActionOutcome::Observed(None, ReadSource::Read));
-                };
-
-                if configurator_core::desired::marks::is_pruning(&live) {
-                    self.send(key, &requests.unmark(member, text(&live, "/metadata/uid"))?)
-                        .await?;
-                }
-                for operation in requests.release(member, &live)? {
-                    self.send(key, &operation).await?;
-                }
-                self.observe(member).await
-            }
+            PreparedStep::Release(release) => self.release(member, *release).await,
         }
     }
 
@@ -517,7 +519,7 @@ impl<'a> MemberActions<'a> {
     }
 
     /// Sends a write. If the member is not in the state that the write expects, reads the member.
-    async fn write(
+    pub(super) async fn write(
         self,
         member: (&MemberKey, &ServedKind),
         operation: &AuthorizedOperation,

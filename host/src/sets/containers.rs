@@ -16,6 +16,7 @@ use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::graph::entry::OnDelete;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::layers::Write;
+use configurator_core::records::Family;
 use configurator_core::run::Run;
 use configurator_core::time::Timestamp;
 use kube::api::{Api, ListParams};
@@ -24,6 +25,7 @@ use serde_json::Value;
 use super::actions::{ActionOutcome, MemberActions};
 use super::contents::ContentsReader;
 use super::faults::invalid;
+use super::inventory::kept;
 use super::kinds::ServedKind;
 use super::live::LiveSet;
 use super::planning::Goal;
@@ -36,7 +38,7 @@ use crate::objects::{self, text};
 use crate::resource::object_set::{ObjectSet, OnDeleteSpec};
 use crate::shards::Permit;
 
-pub(super) const PREFIX: &str = "retained/";
+pub(super) const PREFIX: &str = Family::Retained.prefix();
 
 /// The interval at which the host checks a container on hold, because no watch shows its contents.
 const CHECK_INTERVAL: Duration = Duration::from_secs(20);
@@ -46,7 +48,7 @@ const REFUSED_CHECK_INTERVAL: Duration = Duration::from_mins(10);
 const CHECKS_PER_INTERVAL: usize = 10;
 
 /// Returns the prefix of the config store keys that remember the retained members in a namespace.
-pub(crate) fn retained_prefix(namespace: &str) -> String {
+fn retained_prefix(namespace: &str) -> String {
     format!("{PREFIX}{namespace}/")
 }
 
@@ -113,6 +115,15 @@ impl MemberActions<'_> {
                 Permit::fences_of(self.permit),
             )
             .await
+    }
+
+    /// Forgets a retained member that its set is about to take back.
+    pub(super) async fn forget_retained(self, key: &MemberKey) -> Result<(), Fault> {
+        let (write, fences) = (
+            Write::Delete(record_of(key)),
+            Permit::fences_of(self.permit),
+        );
+        self.stores.config.write(vec![write], fences).await
     }
 
     /// Returns the outcome that takes the place of a container's deletion, or `None` if the host may delete it.
@@ -209,13 +220,18 @@ impl MemberActions<'_> {
                 return Ok(Some(Survivor::OfOtherSet(self.if_readable(key).await)));
             }
         }
-        let prefix = match extent {
-            Extent::Namespace(name) => retained_prefix(name),
-            Extent::Kind(..) => PREFIX.to_owned(),
+        let prefixes = match extent {
+            Extent::Namespace(name) => vec![retained_prefix(name), retained_prefix(kept::SEGMENT)],
+            Extent::Kind(..) => vec![PREFIX.to_owned()],
         };
         let mut retained = survivors.retained.clone();
-        for (_, key) in self.stores.config.scan(&prefix).await? {
-            retained.extend(serde_json::from_str::<MemberKey>(&key).ok());
+        for prefix in prefixes {
+            for (_, record) in self.stores.config.scan(&prefix).await? {
+                match serde_json::from_str::<MemberKey>(&record) {
+                    Ok(key) => retained.push(key),
+                    Err(_) => retained.extend(kept::members_of(&record)),
+                }
+            }
         }
         for key in &retained {
             if extent.include_member(key) && self.may_exist(key).await? {

@@ -1,4 +1,4 @@
-//! Holds a prune back while a Pod of an older template terminates.
+//! Holds a prune back while a Pod of an older template terminates, or a CronJob's Job of an older template runs.
 //!
 //! The status of a Deployment or a DaemonSet stops counting a Pod when its deletion starts, although the Pod may work until its deadline.
 //! The host therefore lists their Pods before it prunes. What it finds expires soon, so that the next plan makes it look again.
@@ -39,6 +39,10 @@ pub(super) fn has_prune(set: &LiveSet, goal: Goal<'_>, actions: &[Action]) -> bo
         })
 }
 
+fn is_cron_job(key: &MemberKey) -> bool {
+    key.group_kind() == ("batch", "CronJob")
+}
+
 impl<'a> Drains<'a> {
     pub(super) fn new(context: &SetContext<'a>) -> Self {
         Self {
@@ -55,11 +59,9 @@ impl<'a> Drains<'a> {
     /// roles of earlier releases lack it.
     pub(super) async fn find(&self, set: &mut LiveSet) -> Result<bool, Fault> {
         // A workload without an entry counts too. Its deletion does not wait for the Pods of a ReplicaSet that is already gone.
-        let keys = set
-            .members
-            .inventory()
-            .map(|(key, _)| key)
-            .filter(|key| pods::hides_draining_pods(key));
+        let has_entry = |key| (set.desired.as_ref()).is_some_and(|set| set.entry_of(key).is_some());
+        let keys = (set.members.inventory().map(|(key, _)| key))
+            .filter(|key| pods::hides_draining_pods(key) || is_cron_job(key) && has_entry(key));
         for key in Vec::from_iter(keys.cloned()) {
             match self.look(&key).await {
                 Ok(None) => {}
@@ -83,6 +85,9 @@ impl<'a> Drains<'a> {
         let Some(workload) = get_workload(self.client, key).await? else {
             return Ok(None);
         };
+        if is_cron_job(key) {
+            return Ok(pods::old_job(&workload, self.clock.now()));
+        }
         let mut unfinished = Vec::new();
         visit_pods(self.client, &workload, UNFINISHED, |pod| {
             unfinished.push(json!({"metadata": pod.get("metadata")}));

@@ -12,7 +12,7 @@ use super::live::{Conditions, LiveSet};
 use crate::records::seal::StateKey;
 use crate::telemetry::redaction::{Reach, Redactor};
 
-/// What the last entry of a member expected of it. It affects only the status of the set.
+/// What the last entry of a member expected of it. It affects only the status of the set, and the wait of prunes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(crate) struct Expectation {
@@ -25,6 +25,9 @@ pub(crate) struct Expectation {
     /// True if the host has yet to write the entry.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_pending: bool,
+    /// True if a member outside the namespace of its owner has never been ready.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_unproven: bool,
 }
 
 /// Returns the condition under which the member of an entry is ready.
@@ -56,19 +59,52 @@ impl LiveSet {
                 .into_iter()
                 .chain(&entry.failed_when)
                 .all(|source| redactor.text(Reach::Statuses, source, "") == *source);
+            let before = self.stored.receipts.get(&member.nonce);
+            let is_unproven = *state != EntryState::Ready
+                && ![&*self.stored.owner.namespace, ""].contains(&key.namespace())
+                && (before.expects.as_ref()).is_none_or(|expects| expects.is_unproven);
             let expects = is_public.then(|| Expectation {
                 ready_when: Some(readiness_of(entry))
                     .filter(|readiness| *readiness != Readiness::Healthy),
                 failed_when: entry.failed_when.clone(),
                 needs_status: desired.needs_status(kind),
                 is_pending: *state != EntryState::Ready && !is_written,
+                is_unproven,
             });
-            if self.stored.receipts.get(&member.nonce).expects != expects {
+            if before.expects != expects {
                 self.stored
                     .receipts
                     .update(&member.nonce, |receipt| receipt.expects = expects);
             }
         }
+    }
+
+    /// Notes the members that were ready, and whose namespace is being deleted. Returns whether that changes anything.
+    pub(super) fn note_stranded(&mut self) -> bool {
+        let mut has_changed = false;
+        let has_prunes = self
+            .members
+            .inventory()
+            .any(|(_, member)| member.removed_in.is_some());
+        for (_, key, _) in self.desired.iter().flat_map(|desired| desired.members()) {
+            let member = self
+                .members
+                .get(key)
+                .and_then(|known| known.member.as_ref());
+            let is_stranded = has_prunes
+                && key.namespace() != self.stored.owner.namespace
+                && self.surroundings.is_terminating(key.namespace())
+                && member.is_some_and(|member| {
+                    let receipt = self.stored.receipts.get(&member.nonce);
+                    member.uid.is_some()
+                        && receipt.expects.as_ref().is_some_and(|it| !it.is_unproven)
+                });
+            if is_stranded || self.members.standing(key).is_some() {
+                has_changed |= (self.members)
+                    .change_standing(key, |standing| standing.is_stranded = is_stranded);
+            }
+        }
+        has_changed
     }
 
     /// Compiles the stored expectations of a set that has no entries in memory.

@@ -50,6 +50,7 @@ pub(super) struct CompletedInputs {
     pub(super) policy: TerminationPolicy,
     /// The generation of the owner.
     pub(super) generation: Option<i64>,
+    pub(super) word: super::inventory::word::Word,
 }
 
 /// The summary of a complete set.

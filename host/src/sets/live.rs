@@ -3,7 +3,7 @@
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). An *entry*
 //! describes one member. The *inventory* is the stored list of a set's members.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use configurator_core::desired::check::CheckedSet;
@@ -13,8 +13,9 @@ use configurator_core::desired::released::Releaser;
 use configurator_core::desired::{Content, DesiredEntry, owner_ties};
 use configurator_core::document::Document;
 use configurator_core::field;
-use configurator_core::graph::entry::OnImmutable;
-use configurator_core::graph::member::MemberKey;
+use configurator_core::graph::entry::{OnExisting, OnImmutable};
+use configurator_core::graph::health;
+use configurator_core::graph::member::{Member, MemberKey};
 use configurator_core::graph::members::Members;
 use configurator_core::graph::observation::{
     Health, MemberOwner, Presence, PresentMember, Rejection, RejectionKind,
@@ -26,6 +27,7 @@ use configurator_core::time::Timestamp;
 use configurator_schema::cel::Condition;
 use serde_json::Value;
 
+use super::applied::keyed_hash;
 use super::corrections::Corrections;
 use super::digests::Digests;
 use super::expectations::readiness_of;
@@ -35,6 +37,7 @@ use super::inventory::kept::is_unmarked;
 use super::kinds::ServedKind;
 use super::snapshot::{MemberSnapshot, ReadSource, content_hash, is_known};
 use super::status::Revisions;
+use super::surroundings::Surroundings;
 use super::transient::is_gate;
 use super::waits::Wait;
 use crate::effects::readiness::ReadyWhen;
@@ -86,6 +89,9 @@ pub(crate) struct LiveSet {
     pub(super) redactor: Option<Arc<Redactor>>,
     /// The time at which someone last asked this host for a retry.
     pub(super) retried_at: Option<Timestamp>,
+    pub(super) surroundings: Surroundings,
+    /// True once a copy of the inventory is stored for the successor of the Configurator.
+    pub(super) has_copy: bool,
     /// True once the deletion of all members has started.
     is_terminating: bool,
 }
@@ -237,6 +243,8 @@ impl LiveSet {
             is_partial: false,
             redactor: None,
             retried_at: None,
+            surroundings: Surroundings::default(),
+            has_copy: false,
             is_terminating: false,
         }
     }
@@ -319,7 +327,7 @@ impl LiveSet {
             let was_applied = self.has_current_entry(key) && !super::jobs::can_complete(key);
             self.members.change_standing(key, |standing| {
                 (standing.rollout, standing.is_kept) = (None, false);
-                standing.is_released = false;
+                (standing.is_released, standing.has_finished) = (false, None);
                 standing.needs_repair |= was_applied;
             });
             if super::jobs::is_job(key) {
@@ -372,22 +380,19 @@ impl LiveSet {
         let is_kept = helm_marks::is_kept(object, owner);
         let needs_repair = differs
             && desired.is_some_and(|(_, entry)| seen.digest.as_deref() == Some(&*entry.digest));
-        let releaser = Releaser {
-            configurator: &self.stored.configurator_name,
-            owner: &self.stored.owner.uid,
-        };
-        let has_note = match key.partition() {
-            None => releaser.has_released(object),
-            Some(_) => {
-                (self.members.get(key)).is_some_and(|known| is_unmarked(known.member.as_ref()))
-            }
-        };
-        let is_released =
-            has_note && self.id.owner_for(object, releaser.owner) == MemberOwner::Unowned;
+        let member_owner = self.id.owner_for(object, &self.stored.owner.uid);
+        let is_unowned = member_owner == MemberOwner::Unowned;
+        let seal_key = self.desired.as_ref().map(|desired| &desired.key);
+        let is_released = is_unowned && self.has_released(key, object, seal_key);
+        let has_finished =
+            (super::jobs::is_job(key) && self.desired.is_some() && desired.is_none())
+                .then(|| !matches!(health::health(object, false), Health::Waiting(_)));
         let rollout = self.rollout(key, object);
         let has_new_standing = self.members.change_standing(key, |standing| {
             (standing.rollout, standing.needs_repair) = (rollout, needs_repair);
             (standing.is_kept, standing.is_released) = (is_kept, is_released);
+            standing.has_finished = has_finished;
+            standing.is_unseen &= is_unowned;
         });
         // Without the entries, the host cannot tell whether the content is right.
         if !differs && self.desired.is_some() {
@@ -404,7 +409,7 @@ impl LiveSet {
         };
         let present = PresentMember {
             uid: uid.to_owned(),
-            owner: self.id.owner_for(object, &self.stored.owner.uid),
+            owner: member_owner,
             is_terminating: field::at(object, "/metadata/deletionTimestamp").is_some(),
             is_marked_for_pruning: marks::is_pruning(object),
             differs,
@@ -424,6 +429,63 @@ impl LiveSet {
             self.members.get_mut(key).observation.rejection = Some(backoff);
         }
         has_changed
+    }
+
+    /// Returns whether this very set has released an object, so that it may take the object back.
+    pub(super) fn has_released(
+        &self,
+        key: &MemberKey,
+        object: &Value,
+        seal: Option<&StateKey>,
+    ) -> bool {
+        let releaser = Releaser {
+            configurator: &self.stored.configurator_name,
+            owner: &self.stored.owner.uid,
+        };
+        let member = self
+            .members
+            .get(key)
+            .and_then(|known| known.member.as_ref());
+        let kept = member.filter(|member| is_unmarked(Some(member)));
+        // A key or a secret has no note.
+        if key.partition().is_some() {
+            return kept.is_some();
+        }
+        let is_same =
+            |member: &Member| match self.stored.receipts.get(&member.nonce).kept.as_deref() {
+                // A restore changes all uids, so only the name and the marks identify a member.
+                uid if self.stored.is_restored || uid == Some("") => {
+                    releaser.has_kept_original(object)
+                }
+                uid => {
+                    uid.is_none_or(|uid| uid == text(object, "/metadata/uid"))
+                        && releaser.has_kept(object)
+                }
+            };
+        kept.is_some_and(is_same)
+            || seal.is_some_and(|seal| releaser.has_dropped(object, |note| keyed_hash(seal, note)))
+    }
+
+    /// Notes the entries whose members the handler has read without getting their objects.
+    pub(super) fn note_unseen(&mut self, got: &BTreeMap<String, Option<MemberKey>>) {
+        for (entry, key, _) in self.desired.iter().flat_map(CompiledSet::members) {
+            let is_unseen = got
+                .get(&entry.name)
+                .is_some_and(|got| got.as_ref() != Some(key))
+                && entry.on_existing != OnExisting::Refuse
+                && key.partition().is_none();
+            if is_unseen || self.members.standing(key).is_some() {
+                (self.members).change_standing(key, |standing| standing.is_unseen = is_unseen);
+            }
+        }
+    }
+
+    /// Returns whether an object exists for such an entry.
+    pub(super) fn has_unseen_object(&self) -> bool {
+        self.members.iter().any(|(key, known)| {
+            self.members.standing(key).is_some_and(|standing| standing.is_unseen)
+                && matches!(&known.observation.found, Presence::Present(present) if present.owner == MemberOwner::Unowned)
+        })
     }
 
     /// Returns the conditions of a member, and whether it needs a status.
@@ -472,7 +534,18 @@ impl LiveSet {
             .is_some_and(|class| self.delayed_classes.contains(class));
         let lacks_status =
             needs_status && object.get("kind").is_some() && object.get("status").is_none();
-        match (&conditions.ready_when, conditions.health(object, false)) {
+        let health = conditions.health(object, false);
+        if let (ReadyWhen::Healthy, Health::Ready, false) =
+            (&conditions.ready_when, &health, lacks_status)
+            && let Some(reporter) = self.surroundings.awaited_reporter(object)
+        {
+            let reason = format!("the Configurator {reporter} has not reported on it yet");
+            return (
+                Health::Waiting(reason),
+                Some(Wait::Report(self.surroundings.version())),
+            );
+        }
+        match (&conditions.ready_when, health) {
             (ReadyWhen::Healthy, Health::Waiting(_)) if is_delayed => (Health::Ready, None),
             (ReadyWhen::Healthy, Health::Ready) if lacks_status => (
                 Health::Waiting("it has no status yet".to_owned()),

@@ -2,25 +2,28 @@
 
 use std::collections::{HashMap, HashSet};
 
-use configurator_core::desired::marks::SetId;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
-use configurator_core::graph::member::MemberKey;
-use configurator_core::graph::observation::MemberOwner;
+use configurator_core::graph::entry::OnExisting;
+use configurator_core::graph::member::{Inventory, MemberKey};
+use configurator_core::graph::members::Members;
+use configurator_core::graph::plan::accepts;
 use configurator_core::machine::action::Role;
 use configurator_core::plan::{Plan, PlannedAction};
 use configurator_core::request::SinkName;
 use configurator_core::result::{RequestResult, ResultEntry};
 use configurator_core::rounds::member_of;
-use configurator_core::run::{Run, RunMember};
+use configurator_core::run::member_reads::Targets;
+use configurator_core::run::{Run, RunMember, SetRequest};
 use serde_json::Value;
 
 use super::abandonment::reason_of;
 use super::actions::{MemberActions, object_in};
+use super::compile::compile_set;
 use super::context::SetContext;
+use super::digests::Digests;
 use super::faults::invalid;
 use super::inventory::LoadError;
-use super::inventory::kept::is_unmarked;
 use super::live::LiveSet;
 use super::member_cache::CachedMembers;
 use super::owner::inventory_owner;
@@ -30,13 +33,32 @@ use super::storage::SetStorage;
 use crate::clock::SharedClock;
 use crate::objects::text;
 
-/// A member as the inventory lists it.
-struct ListedMember {
-    set: SetId,
+/// A plan with the results of its reads of members.
+pub(crate) struct AnsweredReads {
+    pub(crate) plan: Plan,
+    /// Each entry that the plan reads, and its member.
+    pub(crate) found: Vec<(String, Option<MemberKey>)>,
+    pub(crate) has_inventory: bool,
+}
+
+/// An entry whose object exists, although the handler's read of its member has not shown it.
+pub(crate) struct MissedMember {
+    pub(crate) entry: String,
+    pub(crate) key: MemberKey,
+    /// The entries of the returned set whose reads must go by that set.
+    pub(crate) targets: Targets,
+}
+
+/// What a set knows about the objects of some entries, without its other members.
+struct Excerpt {
+    set: LiveSet,
+    entries: HashMap<String, Candidate>,
+}
+
+/// The object that an entry may have.
+struct Candidate {
     key: MemberKey,
-    uid: Option<String>,
-    /// True if an earlier Configurator has kept the member, and the set has yet to take it back or to adopt its replacement.
-    is_kept: bool,
+    on_existing: OnExisting,
     /// The newest version that the set has seen.
     seen: Option<u64>,
 }
@@ -64,7 +86,7 @@ impl<'a> MemberReader<'a> {
     }
 
     /// Returns the plan with the results of its reads of members, or `None` if it has no such read.
-    pub(super) async fn answer(&self, plan: &Plan) -> Result<Option<Plan>, Fault> {
+    pub(super) async fn answer(&self, plan: &Plan) -> Result<Option<AnsweredReads>, Fault> {
         let entries: HashSet<&str> = plan
             .steps
             .iter()
@@ -81,56 +103,131 @@ impl<'a> MemberReader<'a> {
                 self.sets.take(&owner.key, &owner.uid);
             }
         }
-        let members = match self.sets.peek(&owner.uid, |set| find(set, &entries)) {
-            Some(members) => members,
-            None => match Box::pin(self.find_stored(owner, &entries)).await {
-                // The host abandons a set only after the handler has returned, so a damaged inventory must not stop the handler.
-                Err(LoadError::Damaged(_)) if reason_of(&owner.object.to_value()).is_some() => {
-                    HashMap::new()
-                }
-                found => found.map_err(LoadError::into_fault)?,
-            },
-        };
-        let mut plan = plan.clone();
+        let targets = self.run.member_reads().targets.as_deref();
+        let excerpt = self.excerpt(owner, &entries, targets).await?;
+        let (mut plan, mut found) = (plan.clone(), Vec::new());
         let (mut size, limit) = (0, self.run.configurator().limits.input_size);
         for step in &mut plan.steps {
-            let member = member_of(&step.request).and_then(|entry| members.get(entry));
-            if let (Some(member), PlannedAction::Keep(result)) = (member, &mut step.action) {
-                result.query_objects.extend(self.read_member(member).await?);
-                size += result.size();
-                if size > limit {
-                    return Err(invalid(format!(
-                        "the members have more than {limit} bytes; read fewer, or raise limits.inputSize"
-                    )));
-                }
+            let (Some(entry), PlannedAction::Keep(result)) =
+                (member_of(&step.request), &mut step.action)
+            else {
+                continue;
+            };
+            if let Some(excerpt) = &excerpt {
+                result
+                    .query_objects
+                    .extend(self.read_member(excerpt, entry).await?);
+            }
+            let candidate = excerpt.as_ref().and_then(|it| it.entries.get(entry));
+            let got = candidate.filter(|_| !result.query_objects.is_empty());
+            found.push((entry.to_owned(), got.map(|candidate| candidate.key.clone())));
+            size += result.size();
+            if size > limit {
+                return Err(invalid(format!(
+                    "the members have more than {limit} bytes; read fewer, or raise limits.inputSize"
+                )));
             }
         }
-        Ok(Some(plan))
+        Ok(Some(AnsweredReads {
+            plan,
+            found,
+            has_inventory: excerpt.is_some_and(|excerpt| excerpt.set.stored.exists()),
+        }))
     }
 
-    /// Returns the members of these entries in a set that is not in memory as a whole.
-    async fn find_stored(
+    /// Returns the first entry of a returned set that would accept an object which exists, and which its read has not shown.
+    pub(super) async fn find_missed(
+        &self,
+        request: &SetRequest,
+    ) -> Result<Option<MissedMember>, Fault> {
+        let reads = self.run.member_reads();
+        let doubted = request.set.entries.iter().filter(|entry| {
+            reads.lacks(entry) && (reads.has_inventory || entry.on_existing != OnExisting::Refuse)
+        });
+        let names = Vec::from_iter(doubted.map(|entry| entry.name.as_str()));
+        let Some(owner) = self.run.members().first().filter(|_| !names.is_empty()) else {
+            return Ok(None);
+        };
+        let digests = Digests::of(self.sets.key.get().await?, request);
+        let listed = inventory_owner(self.run, owner);
+        let compiled =
+            match compile_set(self.run, &self.sets.kinds, &listed, request, digests).await {
+                Ok(compiled) => compiled,
+                Err(fault) if fault.kind.is_outage() => return Err(fault),
+                // The host refuses the set later.
+                Err(_) => return Ok(None),
+            };
+        let entries = compiled.checked.graph.entries().iter();
+        let mut targets = Targets::from_iter(
+            entries.map(|entry| (entry.name.clone(), (entry.key.clone(), entry.on_existing))),
+        );
+        let asked = names.iter().copied().collect();
+        let Some(excerpt) = self.excerpt(owner, &asked, Some(&targets)).await? else {
+            return Ok(None);
+        };
+        let mut missed = Vec::new();
+        for name in names {
+            let Some(Candidate { key, .. }) = excerpt.entries.get(name) else {
+                continue;
+            };
+            if self.read_member(&excerpt, name).await?.is_some() {
+                missed.push((name, key.clone()));
+            }
+        }
+        let Some((entry, key)) = missed.first().cloned() else {
+            return Ok(None);
+        };
+        // Any other entry still shows the member that it has, from which the handler may copy a value, unless another entry takes it.
+        let others = targets.keys().map(String::as_str);
+        let others = others.filter(|name| missed.iter().all(|(it, _)| it != name));
+        if let Some(listed) = self.excerpt(owner, &others.collect(), None).await? {
+            let taken: HashSet<&MemberKey> = missed.iter().map(|(_, key)| key).collect();
+            targets.retain(|name, _| {
+                (listed.entries.get(name)).is_none_or(|it| taken.contains(&it.key))
+            });
+        }
+        Ok(Some(MissedMember {
+            entry: entry.to_owned(),
+            key,
+            targets,
+        }))
+    }
+
+    /// Returns `None` for a damaged inventory that is about to be abandoned. That happens only after the handler has returned.
+    async fn excerpt(
         &self,
         owner: &RunMember,
         entries: &HashSet<&str>,
-    ) -> Result<HashMap<String, ListedMember>, LoadError> {
-        if let Some(inventory) = self.sets.idle_inventory(&owner.uid) {
-            return Ok(find(&self.storage.reopen(inventory), entries));
+        targets: Option<&Targets>,
+    ) -> Result<Option<Excerpt>, Fault> {
+        let find = |set: &LiveSet| Excerpt::of(set, entries, targets);
+        if let Some(excerpt) = self.sets.peek(&owner.uid, find) {
+            return Ok(Some(excerpt));
         }
-        let owner = inventory_owner(self.run, owner);
-        if let Some(listed) = self.sets.inventories.peek_listed(&owner).await {
-            let found = find(&self.storage.reopen(listed), entries);
+        if let Some(inventory) = self.sets.idle_inventory(&owner.uid) {
+            return Ok(Some(find(&self.storage.reopen(inventory))));
+        }
+        let named = inventory_owner(self.run, owner);
+        if let Some(listed) = Box::pin(self.sets.inventories.peek_listed(&named)).await {
+            let found = find(&self.storage.reopen(listed));
             // An earlier holder of the shard may have added a member since the list, so the list proves no absence.
-            if found.len() == entries.len() {
-                return Ok(found);
+            if found.set.members.len() == entries.len() {
+                return Ok(Some(found));
             }
         }
-        Ok(find(&*self.storage.try_load(&owner).await?, entries))
+        match Box::pin(self.storage.try_load(&named)).await {
+            Ok(set) => Ok(Some(find(&set))),
+            Err(LoadError::Damaged(_)) if reason_of(&owner.object.to_value()).is_some() => Ok(None),
+            Err(error) => Err(error.into_fault()),
+        }
     }
 
-    /// Returns `None` if the member is absent, or if a foreign object has its name.
-    async fn read_member(&self, member: &ListedMember) -> Result<Option<Document>, Fault> {
-        let key = &member.key;
+    /// Returns `None` if the entry has no object, or would refuse it.
+    async fn read_member(&self, excerpt: &Excerpt, entry: &str) -> Result<Option<Document>, Fault> {
+        let (set, Some(candidate)) = (&excerpt.set, excerpt.entries.get(entry)) else {
+            return Ok(None);
+        };
+        let key = &candidate.key;
         if key.partition().is_some() {
             return Err(invalid(format!(
                 "{key} is not a Kubernetes object; read it from its store"
@@ -145,20 +242,24 @@ impl<'a> MemberReader<'a> {
             .sets
             .cache
             .as_ref()
-            .and_then(|cache| cache.get((key, &kind), member.seen));
+            .and_then(|cache| cache.get((key, &kind), candidate.seen));
         let object = match cached {
             Some(cached) => object_in(&cached),
             None => self.actions.read((key, &kind)).await?,
         };
-        let releaser = MemberRequests { run: self.run }.releaser();
+        let seal = self.sets.key.get().await?;
         let Some(mut object) = object.filter(|object| {
-            member.uid.as_deref() == Some(text(object, "/metadata/uid"))
-                || matches!(member.set.owner_of(object), MemberOwner::ThisSet { .. })
-                || releaser.is_some_and(|set| {
-                    set.has_released(object)
-                        || member.is_kept
-                            && member.set.owner_for(object, set.owner) == MemberOwner::Unowned
-                })
+            let on_existing = match set.has_released(key, object, Some(seal)) {
+                true => OnExisting::Adopt,
+                false => candidate.on_existing,
+            };
+            let member = set.members.get(key).and_then(|known| known.member.as_ref());
+            let owner = set.id.owner_for(object, &set.stored.owner.uid);
+            accepts(
+                (key, on_existing),
+                member,
+                (text(object, "/metadata/uid"), &owner),
+            )
         }) else {
             return Ok(None);
         };
@@ -217,20 +318,32 @@ impl<'a> MemberReader<'a> {
     }
 }
 
-/// Returns the current members of these entries.
-fn find(set: &LiveSet, entries: &HashSet<&str>) -> HashMap<String, ListedMember> {
-    let mut found = HashMap::new();
-    for (key, member) in set.members.inventory() {
-        if member.removed_in.is_none() && entries.contains(member.facts.entry.as_str()) {
-            let listed = ListedMember {
-                set: set.id.clone(),
+impl Excerpt {
+    /// Takes the object of each entry from the `targets` of a returned set, or else from the inventory.
+    fn of(set: &LiveSet, names: &HashSet<&str>, targets: Option<&Targets>) -> Self {
+        let listed = (set.members.inventory())
+            .filter(|(_, member)| member.removed_in.is_none())
+            .map(|(key, member)| (&member.facts.entry, key, OnExisting::Refuse));
+        let returned = (targets.into_iter().flatten())
+            .map(|(name, (key, on_existing))| (name, key, *on_existing));
+        let (mut entries, mut inventory) = (HashMap::new(), Inventory::new());
+        for (name, key, on_existing) in listed.chain(returned) {
+            if !names.contains(name.as_str()) {
+                continue;
+            }
+            let member = set.members.get(key).and_then(|known| known.member.clone());
+            inventory.extend(member.map(|member| (key.clone(), member)));
+            let candidate = Candidate {
                 key: key.clone(),
-                uid: member.uid.clone(),
-                is_kept: is_unmarked(Some(member)),
+                on_existing,
                 seen: set.seen.get(key).and_then(|seen| seen.version),
             };
-            found.insert(member.facts.entry.clone(), listed);
+            entries.insert(name.clone(), candidate);
+        }
+        let stored = set.stored.excerpt(inventory.values());
+        Self {
+            set: LiveSet::new(stored, Members::new(inventory, HashMap::new())),
+            entries,
         }
     }
-    found
 }

@@ -49,6 +49,7 @@ mod recorder;
 mod recreation;
 mod refusals;
 mod registry;
+mod release;
 mod requests;
 mod restored;
 mod set_run;
@@ -58,6 +59,7 @@ mod status;
 mod storage;
 mod stores;
 mod subscription;
+mod surroundings;
 mod transient;
 mod turn;
 mod undo;
@@ -71,18 +73,20 @@ mod workload_pods;
 use configurator_core::desired::DesiredEntry;
 use configurator_core::projection::Projection;
 
-pub(crate) use self::containers::retained_prefix;
 pub(crate) use self::context::SetContext;
 pub(crate) use self::findings::Unattended;
 pub(crate) use self::idle::summarize;
+pub(crate) use self::inventory::kept;
 pub(crate) use self::inventory::{
     FINALIZER as INVENTORY_FINALIZER, InventoryStore, RefusedInventory, RestoredInventory,
     origin_of,
 };
 pub(crate) use self::kinds::ServedKinds;
+pub(crate) use self::member_reads::{AnsweredReads, MissedMember};
 pub(crate) use self::registry::Sets;
-pub(crate) use self::set_run::SetRun;
+pub(crate) use self::set_run::{Deleting, Reply, SetRun};
 pub(crate) use self::stores::{Stores, moved_mark, poll};
+pub(crate) use self::surroundings::Surroundings;
 pub(crate) use self::undo::{history_name, open_history};
 pub(crate) use self::watches::{MemberEvent, MemberWatches, WatchOptions};
 

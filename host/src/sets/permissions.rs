@@ -158,10 +158,28 @@ impl<'a> Review<'a> {
                 return Err(Fault { message, ..fault });
             }
             let subject = Subject::of(key, kind, stores.partition(key));
+            // The short form derives the plural of a kind from its name.
+            let message = match kind {
+                Some(kind) if self.has_other_plural(kind) => format!(
+                    "{message}; if `manages` lists the kind {}, add `plural: {}` there",
+                    kind.kind, kind.plural
+                ),
+                _ => message,
+            };
             self.missing.entry(subject).or_default().insert(verb);
             self.first_denial.get_or_insert(message);
         }
         Ok(())
+    }
+
+    /// Returns whether a rule for the group of a kind names a resource that looks like a wrong plural of it.
+    fn has_other_plural(&self, kind: &ServedKind) -> bool {
+        let singular = kind.kind.to_lowercase();
+        let stem = singular.trim_end_matches('y');
+        let rules = self.run.configurator().capabilities.kubernetes.iter();
+        let rules = rules.filter(|rule| rule.api_groups.contains(&kind.group));
+        let plurals = Vec::from_iter(rules.flat_map(|rule| &rule.resources));
+        !plurals.contains(&&kind.plural) && plurals.iter().any(|plural| plural.starts_with(stem))
     }
 
     /// Fails with the missing rules, if there are any.
@@ -218,7 +236,7 @@ impl DefinedKinds {
     }
 }
 
-fn object_key(key: &MemberKey, kind: &ServedKind) -> ObjectKey {
+pub(super) fn object_key(key: &MemberKey, kind: &ServedKind) -> ObjectKey {
     ObjectKey {
         group: kind.group.clone(),
         version: kind.version.clone(),

@@ -24,7 +24,7 @@ use tokio::sync::Notify;
 
 use super::live::LiveSet;
 use super::registry::Sets;
-use super::workload_pods::{get_workload, resource_of, visit_pods};
+use super::workload_pods::{get_workload, shows_pods, visit_pods};
 use crate::clock::{SharedClock, sleep_until};
 use crate::objects::{self, text};
 
@@ -119,8 +119,7 @@ impl PodCauses {
                 .members
                 .get(&entry.key)
                 .map(|known| &known.observation.found);
-            let (Some(Presence::Present(present)), Some(_)) = (found, resource_of(&entry.key))
-            else {
+            let (Some(Presence::Present(present)), true) = (found, shows_pods(&entry.key)) else {
                 continue;
             };
             if present.health == Health::Ready || present.differs {

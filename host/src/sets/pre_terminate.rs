@@ -2,10 +2,13 @@
 //!
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
+mod jobs;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_core::desired::last_word::Revision;
 use configurator_core::desired::marks;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::field_manager;
@@ -21,6 +24,7 @@ use serde_json::Value;
 
 use super::actions::MemberActions;
 use super::context::SetContext;
+use super::events::SetEvents;
 use super::faults::{invalid, restart_instead_of_resend};
 use super::inventory::StoredInventory;
 use super::live::LiveSet;
@@ -47,7 +51,7 @@ pub(super) const LOST: &str = "lost";
 /// The polling interval for an object that must be ready before the deletion continues.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
-/// The `pre-terminate` requests of the newest set that was ready, and their progress.
+/// The `pre-terminate` requests of the newest valid set, and their progress.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PreTerminate {
     requests: Vec<Request>,
@@ -142,7 +146,7 @@ impl PreTerminate {
         })
     }
 
-    /// Replaces the requests.
+    /// Replaces the requests. Those that have been sent stay sent.
     ///
     /// # Errors
     /// Fails if encrypting the requests fails.
@@ -170,7 +174,7 @@ impl PreTerminate {
             requests: requests.to_vec(),
             secrets,
             sealed,
-            sent: BTreeMap::new(),
+            sent: std::mem::take(&mut self.sent),
         };
         Ok(())
     }
@@ -268,6 +272,7 @@ pub(super) struct PreTerminator<'a> {
     journal: Option<&'a Journal>,
     storage: SetStorage<'a>,
     actions: MemberActions<'a>,
+    events: SetEvents<'a>,
 }
 
 impl<'a> PreTerminator<'a> {
@@ -283,24 +288,83 @@ impl<'a> PreTerminator<'a> {
             journal: context.journal,
             storage: SetStorage::new(context),
             actions: MemberActions::new(context),
+            events: SetEvents::new(context),
         }
     }
 
-    /// Stores the `pre-terminate` requests of a set that is ready.
-    pub(super) async fn store(&self, set: &mut LiveSet, requests: &[Request]) -> Result<(), Fault> {
-        let StoredInventory {
-            pre_terminate,
-            owner,
-            ..
-        } = &mut set.stored;
-        if pre_terminate.requests == requests && pre_terminate.sealed != LOST {
-            return Ok(());
+    /// Takes the requests of a set whose owner lives, and returns whether they are new. The next save stores them.
+    pub(super) async fn store(
+        &self,
+        set: &mut LiveSet,
+        requests: &[Request],
+    ) -> Result<bool, Fault> {
+        let stored = &mut set.stored.pre_terminate;
+        if stored.requests == requests && stored.sealed != LOST {
+            return Ok(false);
         }
+        stored.sent.clear();
+        self.replace(&mut set.stored, requests, BTreeSet::new())
+            .await?;
+        Ok(true)
+    }
+
+    /// Takes the requests with which a handler has answered during a deletion. Returns false if an earlier version of one stays.
+    pub(super) async fn revise(
+        &self,
+        set: &mut LiveSet,
+        answer: &[Request],
+        (revision, may_drop): (Revision, bool),
+    ) -> Result<bool, Fault> {
+        let stored = &set.stored.pre_terminate;
+        if stored.sealed == LOST && revision == Revision::OnlyProtects {
+            return Ok(true);
+        }
+        let is_fixed = |name: &&str| !may_drop || stored.sent.contains_key(*name);
+        let names = stored.requests.iter().map(|request| request.name.as_str());
+        let fixed = names.filter(is_fixed).collect();
+        let (requests, secrets) = (
+            revision.requests(&stored.requests, &fixed, answer),
+            stored.secrets.clone(),
+        );
+        self.replace(&mut set.stored, &requests, secrets).await?;
+        Ok(revision == Revision::Replaces || answer.iter().all(|it| requests.contains(it)))
+    }
+
+    async fn replace(
+        &self,
+        stored: &mut StoredInventory,
+        requests: &[Request],
+        mut secrets: BTreeSet<String>,
+    ) -> Result<(), Fault> {
         let key = self.sets.key.get().await?;
-        let origin = self.sets.inventories.origins.of(&owner.uid);
-        let secrets = self.redactor.needles_in(&text_of(requests));
-        pre_terminate.replace(key, &origin.uid, requests, secrets)?;
-        self.storage.save(set).await
+        let origin = self.sets.inventories.origins.of(&stored.owner.uid);
+        secrets.extend(self.redactor.needles_in(&text_of(requests)));
+        stored.has_new_safeguards = true;
+        (stored.pre_terminate).replace(key, &origin.uid, requests, secrets)
+    }
+
+    /// Returns whether a set has ever created or adopted a member. A set that asks for no member counts too.
+    async fn has_begun(&self, set: &LiveSet) -> Result<bool, Fault> {
+        let mut members = set.members.inventory();
+        if set.members.is_empty() || members.any(|(_, member)| member.uid.is_some()) {
+            return Ok(set.stored.exists());
+        }
+        // A host may have stopped between the creation of a member and the record of its uid.
+        for (key, member) in set.members.inventory() {
+            let Some(kind) = self.sets.kinds.preferred(key).await? else {
+                match key.partition() {
+                    Some(_) => return Ok(true),
+                    None => continue,
+                }
+            };
+            let found = self.actions.read((key, &kind)).await?;
+            if found
+                .is_some_and(|found| marks::annotation(&found, marks::NONCE) == Some(&member.nonce))
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Sends the requests that precede the deletion of the members. Sends each request when its dependencies are ready, and does not repeat
@@ -320,9 +384,20 @@ impl<'a> PreTerminator<'a> {
         if is_skipped || set.stored.pre_terminate.requests.is_empty() {
             return Ok(Preparation::Done);
         }
+        if set.stored.pre_terminate.sent.is_empty() && !self.has_begun(set).await? {
+            set.stored.pre_terminate = PreTerminate::default();
+            if set.stored.exists() {
+                self.storage.save(set).await?;
+            }
+            return Ok(Preparation::Done);
+        }
         for request in set.stored.pre_terminate.unready() {
             if let Some(failure) = self.poll_readiness(set, &request).await? {
                 return Ok(Preparation::failed(failure, self.redactor));
+            }
+            if set.stored.pre_terminate.is_ready(&request.name) {
+                // The object may not be there to ask again.
+                self.storage.save(set).await?;
             }
         }
         loop {
@@ -331,7 +406,10 @@ impl<'a> PreTerminator<'a> {
                 break;
             }
             self.storage.wait_for_permit().await;
-            let plan = plan_of(self.run, next)?;
+            let next = next
+                .into_iter()
+                .map(|request| jobs::without_ttl(self.run, request));
+            let plan = plan_of(self.run, next.collect())?;
             let keys = self.keys(set, &plan).await?;
             let sending = SendContext {
                 run: self.run,
@@ -347,7 +425,10 @@ impl<'a> PreTerminator<'a> {
                 admission: Some(&Admission::default()),
                 is_deleting_machine: false,
             };
-            let executed = self.executor.execute(&plan, sending).await;
+            let mut executed = self.executor.execute(&plan, sending).await;
+            for (step, result) in plan.steps.iter().zip(&mut executed.results) {
+                jobs::refuse_stale(self.run, (&step.request, result), owner);
+            }
             let mut has_skipped = false;
             for (step, result) in plan.steps.iter().zip(&executed.results) {
                 let is_dropped = step.on_error == OnError::DropError;
@@ -392,8 +473,9 @@ impl<'a> PreTerminator<'a> {
         Ok(match unready.first() {
             None => Preparation::Done,
             Some(request) => Preparation::Waiting(format!(
-                "the request {:?} of `pre-terminate`: its object is not ready",
-                request.name
+                "the request {:?} of `pre-terminate`: its object is not ready; to skip these requests, annotate the owner with {}=true",
+                request.name,
+                marks::SKIP_PRE_TERMINATE
             )),
         })
     }
@@ -427,7 +509,7 @@ impl<'a> PreTerminator<'a> {
             Health::Waiting(_) => {}
             Health::Failed(reason) => {
                 let fault = invalid(format!(
-                    "its object {:?} reports {reason}; delete it, so that the next attempt sends the same request again; a change of the handler or the owner no longer changes the request",
+                    "its object {:?} reports {reason}; correct the owner if it is the cause, and then delete that object, so that the next attempt sends the request again",
                     sent.object
                 ));
                 return Ok(Some(Failure {

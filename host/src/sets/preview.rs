@@ -92,7 +92,7 @@ impl<'a> PreviewAttempt<'a> {
         let (key, outcome) = match prepared.step {
             // A release removes a member from the set without deleting it. Its second write is valid only after the server has stored the
             // first write.
-            PreparedStep::Release => {
+            PreparedStep::Release(_) => {
                 self.journal.record(
                     ChangeAction::Release,
                     prepared.key.to_string(),

@@ -30,6 +30,7 @@ use super::owner::inventory_owner;
 use super::snapshot::ReadSource;
 use super::states::State;
 use super::stores::Stores;
+use super::surroundings::Surroundings;
 use super::watched_kinds::{WatchedKind, WatchedKinds};
 use crate::records::part::Part;
 use crate::records::seal::HostKey;
@@ -47,6 +48,9 @@ pub(crate) struct Sets {
     pub(super) metrics: SetMetrics,
     pub(super) stores: Stores,
     pub(super) cache: Option<MemberCache>,
+    pub(super) surroundings: Surroundings,
+    /// See [`note_interruption`](Self::note_interruption).
+    is_interrupted: AtomicBool,
     pub(super) pod_causes: super::pod_causes::PodCauses,
     /// True if every event of a member object needs a run, even if no plan depends on it.
     reports_every_change: AtomicBool,
@@ -80,6 +84,8 @@ struct Slot {
     counts: Option<SetCounts>,
     /// True if a member has changed since a run returned the set.
     has_changed: bool,
+    /// True once this worker has called the handler for the owner, so that the stored set is not older than the handler or its inputs.
+    is_heard: bool,
 }
 
 enum SetLocation {
@@ -228,6 +234,7 @@ impl Sets {
         inventories: InventoryStore,
         kinds: ServedKinds,
         stores: Stores,
+        surroundings: Surroundings,
         metrics: SetMetrics,
         reports_every_change: bool,
     ) -> Self {
@@ -237,6 +244,8 @@ impl Sets {
             key: stores.key.clone(),
             stores,
             metrics,
+            surroundings,
+            is_interrupted: AtomicBool::new(false),
             cache: None,
             pod_causes: Default::default(),
             reports_every_change: AtomicBool::new(reports_every_change),
@@ -264,6 +273,16 @@ impl Sets {
 
     pub(crate) fn reports_every_change(&self) -> bool {
         self.reports_every_change.load(Ordering::SeqCst)
+    }
+
+    /// Notes that an input of the handlers may have changed while nobody ran them, as after a stop, a suspension or a hand-over.
+    pub(crate) fn note_interruption(&self) {
+        self.is_interrupted.store(true, Ordering::SeqCst);
+    }
+
+    /// Returns whether the handler may have missed a state of an owner's inputs.
+    pub(super) fn may_have_missed(&self, uid: &str) -> bool {
+        self.is_interrupted.load(Ordering::SeqCst) && !self.is_heard(uid)
     }
 
     /// Keeps the facts about owners in a worker's records. Caches members and inventories, if there is a budget for them.
@@ -353,6 +372,17 @@ impl Sets {
         self.facts.get(uid).is_orphaning
     }
 
+    /// Notes that the safeguards of a taken set go by a call of this worker.
+    pub(super) fn set_heard(&self, uid: &str) {
+        if let Some(slot) = self.state().sets.get_mut(uid) {
+            slot.is_heard = true;
+        }
+    }
+
+    pub(super) fn is_heard(&self, uid: &str) -> bool {
+        self.state().sets.get(uid).is_some_and(|slot| slot.is_heard)
+    }
+
     /// Returns whether this host has the set of an owner, in any form.
     pub(super) fn knows(&self, uid: &str) -> bool {
         self.state().sets.contains_key(uid)
@@ -420,6 +450,7 @@ impl Sets {
                     watched: BTreeSet::new(),
                     counts: None,
                     has_changed: false,
+                    is_heard: false,
                 };
                 state.sets.insert(uid.to_owned(), slot);
                 None

@@ -130,6 +130,37 @@ impl<'a> MemberRequests<'a> {
         self.apply_mark((key, kind), &json!({}), precondition(uid, None))
     }
 
+    /// Builds the merge patch of a member's metadata that removes marks of other managers. It fails if the member has changed.
+    pub(super) fn remove_marks(
+        self,
+        (key, kind): (&MemberKey, &ServedKind),
+        live: &Value,
+        metadata: &Value,
+    ) -> Result<AuthorizedOperation, Fault> {
+        let version = text(live, "/metadata/resourceVersion");
+        let mut target = request(KubernetesVerb::Apply, key, kind);
+        target.precondition = Some(precondition(text(live, "/metadata/uid"), Some(version)));
+        let manager = field_manager::of_marks(self.configurator());
+        let authorized = self.run.authorize_unmarking(&target, metadata, &manager);
+        authorized.map_err(|denied| denied.into_fault())
+    }
+
+    /// Builds the request that adds fields to the object with this uid, and leaves its other fields alone.
+    pub(super) fn amend(
+        self,
+        object: (&MemberKey, &ServedKind),
+        fields: &Value,
+        uid: &str,
+    ) -> Result<AuthorizedOperation, Fault> {
+        self.apply_mark(object, fields, precondition(uid, None))
+    }
+
+    /// Returns whether the rules allow an apply of an object.
+    pub(super) fn may_apply(self, (key, kind): (&MemberKey, &ServedKind)) -> bool {
+        let object = super::permissions::object_key(key, kind);
+        (self.run.check_member(&object, KubernetesVerb::Apply)).is_ok()
+    }
+
     fn apply_mark(
         self,
         (key, kind): (&MemberKey, &ServedKind),
@@ -162,6 +193,7 @@ impl<'a> MemberRequests<'a> {
         self,
         (key, kind): (&MemberKey, &ServedKind),
         live: &Value,
+        note: Option<&str>,
     ) -> Result<[AuthorizedOperation; 2], Fault> {
         let set_manager = field_manager::of_sets(self.configurator());
         let uid = text(live, "/metadata/uid");
@@ -169,8 +201,8 @@ impl<'a> MemberRequests<'a> {
         marks::remove(&mut owned);
         // The garbage collector would delete a member that still refers to its owner.
         self.remove_owner_reference(&mut owned);
-        if let Some(note) = self.release_note(uid) {
-            released::add(&mut owned, &note);
+        if let Some(note) = note {
+            released::add(&mut owned, note);
         }
         let mut transfer = request(KubernetesVerb::Apply, key, kind);
         transfer.body = Some(document(&owned)?);
@@ -211,13 +243,6 @@ impl<'a> MemberRequests<'a> {
             configurator: self.configurator(),
             owner: &self.run.members().first()?.uid,
         })
-    }
-
-    /// Returns the note for the member with this uid, if the set keeps it for the Configurator's successor.
-    fn release_note(self, uid: &str) -> Option<String> {
-        let teardown = self.run.configurator().teardown();
-        teardown.filter(|teardown| teardown.awaits_successor)?;
-        Some(self.releaser()?.note(uid))
     }
 
     fn remove_owner_reference(self, object: &mut Value) -> bool {

@@ -1,19 +1,22 @@
 //! The operations of a run on the set of its owner.
 
 mod deletion;
+mod last_word;
 mod reconcile;
 
 use configurator_core::fault::Fault;
 use configurator_core::plan::{Failure, Plan};
-use configurator_core::run::SetOutcome;
+use configurator_core::run::{SetOutcome, SetRequest};
 
+pub(crate) use self::deletion::Deleting;
+pub(crate) use self::last_word::Reply;
 use super::context::SetContext;
 use super::events::SetEvents;
 use super::faults::restart_instead_of_resend;
 use super::findings::Unattended;
 use super::inspection::Inspector;
 use super::live::LiveSet;
-use super::member_reads::MemberReader;
+use super::member_reads::{AnsweredReads, MemberReader, MissedMember};
 use super::outcome::AttemptEnd;
 use super::owner::{OwnerReader, inventory_owner};
 use super::registry::{Inbox, TakenSet};
@@ -45,9 +48,21 @@ impl<'a> SetRun<'a> {
     }
 
     /// Returns the plan with the results of its reads of members, or `None` if it has no such read.
-    pub(crate) async fn read_members(&self, plan: &Plan) -> Result<Option<Plan>, Failure> {
+    pub(crate) async fn read_members(&self, plan: &Plan) -> Result<Option<AnsweredReads>, Failure> {
         let reader = MemberReader::new(&self.context);
         reader.answer(plan).await.map_err(|fault| Failure {
+            request_name: "member".to_owned(),
+            ..self.failure(fault)
+        })
+    }
+
+    /// Returns an entry of a returned set that has an object, although the handler's read of its member has not shown it.
+    pub(crate) async fn find_missed(
+        &self,
+        request: &SetRequest,
+    ) -> Result<Option<MissedMember>, Failure> {
+        let reader = MemberReader::new(&self.context);
+        reader.find_missed(request).await.map_err(|fault| Failure {
             request_name: "member".to_owned(),
             ..self.failure(fault)
         })

@@ -104,7 +104,8 @@ impl<'a> SetStorage<'a> {
     /// Returns the set with this inventory, subscribed to the events of its members.
     pub(super) fn reopen(&self, (stored, inventory): LoadedInventory) -> Box<LiveSet> {
         let members = Members::new(inventory, HashMap::new());
-        let set = Box::new(LiveSet::new(stored, members));
+        let mut set = Box::new(LiveSet::new(stored, members));
+        set.surroundings = self.sets.surroundings.clone();
         self.sets.subscribe(&set);
         set
     }

@@ -170,7 +170,7 @@ impl<'a> Attempt<'a> {
             if window.is_empty() {
                 watch_members(self.sets, set).await?;
                 if let Goal::Desired(..) = goal
-                    && self.waits.end_futile(set).await?
+                    && (set.note_stranded() || self.waits.end_futile(set).await?)
                 {
                     continue;
                 }
@@ -207,7 +207,7 @@ impl<'a> Attempt<'a> {
                     end = AttemptEnd::Waiting(None);
                 }
                 self.complete(set, &mut status);
-                if is_dirty || set.stored.completions.is_unsaved || set.stored.receipts.is_unsaved {
+                if is_dirty || set.stored.is_unsaved() {
                     self.storage.save_with(set, Some(&status)).await?;
                 }
                 self.storage

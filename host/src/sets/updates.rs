@@ -137,11 +137,7 @@ impl<'a> Update<'a> {
         {
             attempt.live = self.read().await?;
         }
-        let requests = MemberRequests {
-            run: self.actions.run,
-        };
-        let returns =
-            is_adopted && (requests.releaser()).is_some_and(|set| set.has_released(&attempt.live));
+        let returns = is_adopted && prepared.returns_from.is_some();
         if returns {
             let earlier = field_manager::of_released(&self.actions.run.configurator().key);
             let is_source = |manager: &str| manager == earlier;

@@ -27,6 +27,8 @@ pub(super) enum Wait {
     FirstStatus,
     /// The status is older than the last change.
     NewerStatus,
+    /// A Configurator has yet to report on the object, according to this version of the surroundings.
+    Report(u32),
 }
 
 /// Returns the StorageClass of an unbound volume claim that no Pod has asked for.
@@ -87,6 +89,7 @@ impl<'a> Waits<'a> {
                 .is_some_and(|end| end <= self.clock.now())
                 || reason == Some(Wait::FirstStatus)
                     && kind_of(key).is_some_and(|kind| !kind.has_status)
+                || matches!(reason, Some(Wait::Report(version)) if version != set.surroundings.version())
                 || class_of(key).is_some_and(|class| delayed.contains(&class))
         });
         let over = Vec::from_iter(over.map(|(key, ..)| key.clone()));

@@ -13,18 +13,19 @@ use crate::objects;
 
 const PAGE_SIZE: u32 = 100;
 
-/// Returns the kind of a member that is a Pod, or selects its Pods with a `LabelSelector`.
-pub(super) fn resource_of(key: &MemberKey) -> Option<ApiResource> {
-    let (group, kind) = key.group_kind();
-    (pods::is_workload(key) && !matches!(kind, "CronJob" | "ReplicationController"))
-        .then(|| ApiResource::from_gvk(&GroupVersionKind::gvk(group, "v1", kind)))
+/// Returns whether a member is a Pod, or selects its Pods with a `LabelSelector`.
+pub(super) fn shows_pods(key: &MemberKey) -> bool {
+    pods::is_workload(key) && !matches!(key.group_kind().1, "CronJob" | "ReplicationController")
 }
 
-/// Returns a member, or `None` if it is gone or is no workload.
+pub(super) fn resource_of(workload: &MemberKey) -> ApiResource {
+    let (group, kind) = workload.group_kind();
+    ApiResource::from_gvk(&GroupVersionKind::gvk(group, "v1", kind))
+}
+
+/// Returns a workload, or `None` if it is gone.
 pub(super) async fn get_workload(client: &Client, key: &MemberKey) -> kube::Result<Option<Value>> {
-    let Some(resource) = resource_of(key) else {
-        return Ok(None);
-    };
+    let resource = resource_of(key);
     objects::get_json(
         &objects::api_for(client.clone(), &resource, key.namespace()),
         key.name(),

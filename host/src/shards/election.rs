@@ -198,6 +198,13 @@ impl Election {
             if self.ring.has_left(now) {
                 return;
             }
+            for shard in self.shards.fenced_out() {
+                tracing::warn!(
+                    shard,
+                    "another host has replaced the fence of a shard whose Lease this host has; the host acquires the shard again. All hosts of a group need the same sharding.namespace"
+                );
+                self.ring.on_fenced_out(shard);
+            }
             self.restrict(now);
             self.report_health(now);
             for action in self.ring.act(now) {

@@ -17,6 +17,8 @@ mod health;
 #[doc(hidden)]
 pub mod leases;
 mod permit;
+#[doc(hidden)]
+pub mod strangers;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -237,6 +239,17 @@ impl Shards {
         (0..)
             .zip(self.shards().iter())
             .filter(|(_, shard)| shard.ownership == ShardOwnership::Held)
+            .map(|(number, _)| number)
+            .collect()
+    }
+
+    /// Returns the held shards whose fence the config store has refused.
+    fn fenced_out(&self) -> Vec<u16> {
+        (0..)
+            .zip(self.shards().iter())
+            .filter(|(_, shard)| {
+                shard.ownership == ShardOwnership::Held && shard.fence.is_refused()
+            })
             .map(|(number, _)| number)
             .collect()
     }

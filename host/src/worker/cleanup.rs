@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use configurator_core::fault::Fault;
+use configurator_core::records::{AtDeletion, Family};
 use configurator_core::request::ObjectRef;
 use futures::FutureExt as _;
 use futures::StreamExt as _;
@@ -214,15 +215,33 @@ async fn try_remove_stored(
         return Ok(());
     }
     let fences = Permit::fences_of(permit);
-    if let Some(machine) = &context.machine {
-        machine.store.records().forget(uid, fences).await?;
+    for family in Family::with(|row| row.at_deletion == AtDeletion::Deleted) {
+        match (family, &context.machine, &context.sets) {
+            (Family::Revisions, Some(machine), _) => {
+                machine.store.records().forget(uid, fences).await?
+            }
+            (Family::Effects, ..) => context.effects.forget(uid, fences).await?,
+            // The name of an inventory derives from the origin.
+            (Family::Origins, _, Some(sets))
+                if has_origin && sets.has_inventory(key, uid).await? => {}
+            (Family::Origins, ..) if has_origin => context.origins.forget(uid, fences).await?,
+            // States go with their revisions, and the ledger's record has gone first.
+            (Family::Revisions | Family::States | Family::Origins | Family::Ledger, ..) => {}
+            (
+                Family::Sets
+                | Family::Members
+                | Family::Trees
+                | Family::Retired
+                | Family::Modules
+                | Family::Retained
+                | Family::Partitions
+                | Family::Orphans
+                | Family::Fences,
+                ..,
+            ) => {}
+        }
     }
-    context.effects.forget(uid, fences).await?;
-    match &context.sets {
-        _ if !has_origin => Ok(()),
-        Some(sets) if sets.has_inventory(key, uid).await? => Ok(()),
-        _ => context.origins.forget(uid, fences).await,
-    }
+    Ok(())
 }
 
 async fn exists(context: &RunContext, key: &ObjectRef, uid: &str) -> Result<bool, Fault> {

@@ -371,6 +371,7 @@ impl Worker {
             } => match result {
                 Ok(mut recorded) => {
                     recorded.retain(|(_, uid, _)| !forgotten.contains(uid));
+                    self.recall_last_tick();
                     self.on_recorded(recorded, then);
                 }
                 Err(fault) => {
@@ -465,11 +466,7 @@ impl Worker {
                 if let Some(detector) = &context.restores {
                     detector.search_unclaimed().await?;
                 }
-                if let Some(ticks) = context
-                    .ticks
-                    .as_ref()
-                    .filter(|ticks| ticks.is_enabled() && is_first)
-                {
+                if let Some(ticks) = context.ticks.as_ref().filter(|_| is_first) {
                     ticks.load(context.clock.now()).await?;
                 }
                 let holders = match (&context.sets, &context.ledger, &context.finalizer) {

@@ -39,6 +39,17 @@ impl Worker {
         }
     }
 
+    /// Tells the queue the latest tick under all schedules, once the records are read.
+    pub(super) fn recall_last_tick(&mut self) {
+        let schedule = self.parts.configurator.watch.schedule.as_ref();
+        if let (Some(records), Some(Ok(calendar))) =
+            (&self.parts.context.ticks, schedule.map(CronCalendar::parse))
+        {
+            let tick = records.past().last_tick(&calendar, self.now());
+            self.queue.set_last_tick(tick);
+        }
+    }
+
     /// Returns the past ticks of an object that is new to the queue. `has_appeared` is true if no host was to watch it until now.
     pub(super) fn past_ticks(&self, object: &LazyObject, has_appeared: bool) -> Option<PastTicks> {
         let records = self.parts.context.ticks.as_ref()?;
@@ -50,12 +61,17 @@ impl Worker {
         {
             return None;
         }
-        let exists_since = records
-            .declared_at
-            .max(object.created_at().unwrap_or_default());
-        let mut ticks = self
-            .queue
-            .past_ticks(exists_since, records.handled_until(uid), self.now());
+        let created_at = object.created_at().unwrap_or_default();
+        let mut ticks = self.queue.past_ticks(
+            records.created_at().max(created_at),
+            records.handled_until(uid),
+            self.now(),
+        );
+        // A reinstall or a restore catches up no earlier tick, but the object has lived through it.
+        ticks.exists_since = match self.parts.context.origins.get(uid) {
+            Some(_) => records.past().declared_at,
+            None => records.past().declared_at.max(created_at),
+        };
         // An object that a new label selects has missed nothing, and the next host must know that.
         if let Some(tick) = ticks.missed.take_if(|_| has_appeared)
             && let Ok(permit) = ConfiguratorClaim::permit(self.parts.claim.as_ref(), uid)

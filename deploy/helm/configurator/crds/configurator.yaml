@@ -395,6 +395,11 @@ spec:
                     - Ledger
                     - Finalizer
                     type: string
+                  everyObject:
+                    description: |-
+                      If true, the deletion phases run for every watched object. Otherwise, they are certain only for an object for which a handler has
+                      returned a status, a set or a request that writes. Use this for an operator that only cleans up.
+                    type: boolean
                   phases:
                     default: []
                     description: >-
@@ -3941,6 +3946,11 @@ spec:
                     - Ledger
                     - Finalizer
                     type: string
+                  everyObject:
+                    description: |-
+                      If true, the deletion phases run for every watched object. Otherwise, they are certain only for an object for which a handler has
+                      returned a status, a set or a request that writes. Use this for an operator that only cleans up.
+                    type: boolean
                   phases:
                     default: []
                     description: >-

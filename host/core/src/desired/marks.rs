@@ -62,6 +62,26 @@ pub fn remove(object: &mut Value) {
     }
 }
 
+/// Returns the merge patch for the metadata of an object that removes these marks, or `None` if it has none of them.
+#[doc(hidden)]
+#[must_use]
+pub fn removal_of(object: &Value, names: &[&str]) -> Option<Value> {
+    let mut patch = serde_json::Map::new();
+    for field in ["labels", "annotations"] {
+        let texts = object
+            .get("metadata")
+            .and_then(|metadata| metadata.get(field));
+        let present =
+            (names.iter()).filter(|name| texts.is_some_and(|all| all.get(name).is_some()));
+        let nulls =
+            serde_json::Map::from_iter(present.map(|name| ((*name).to_owned(), Value::Null)));
+        if !nulls.is_empty() {
+            patch.insert(field.to_owned(), nulls.into());
+        }
+    }
+    (!patch.is_empty()).then(|| patch.into())
+}
+
 /// The ID of a set, derived from its `ObjectSet` according to the ApplySet specification (KEP-3659).
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct SetId(String);

@@ -1,4 +1,7 @@
-//! The note that a deleted Configurator leaves on its members, so that its successor with the same name takes them back.
+//! The note that a set leaves on a released member, so that it takes the member back.
+//!
+//! Anyone who may patch an object can write a note, so the note alone proves nothing. After `Keep`, the copy of the inventory must list the
+//! object too. After a prune, the note ends with a seal.
 
 use serde_json::{Value, json};
 
@@ -9,6 +12,9 @@ use crate::request::ObjectRef;
 
 /// The annotation with the note.
 const ANNOTATION: &str = "configurator.dev/released";
+
+/// The text between a note and its seal.
+const SEAL: &str = " seal=";
 
 /// The set that has released a member, or that wants it.
 #[derive(Debug, Clone, Copy)]
@@ -23,15 +29,42 @@ impl Releaser<'_> {
     /// Returns the note for the member with this uid, so a copy of the member does not count.
     #[must_use]
     pub fn note(self, member: &str) -> String {
-        let manager = field_manager::of_requests(self.configurator);
-        format!("by={manager} owner={} member={member}", self.owner)
+        format!("{}{} member={member}", self.start(), self.owner)
     }
 
-    /// Returns whether this set has released the object.
+    fn start(self) -> String {
+        format!(
+            "by={} owner=",
+            field_manager::of_requests(self.configurator)
+        )
+    }
+
+    /// Returns the note for a member that has lost its entry. `seal` is a keyed hash.
     #[must_use]
-    pub fn has_released(self, object: &Value) -> bool {
+    pub fn sealed_note(self, member: &str, seal: impl FnOnce(&str) -> String) -> String {
+        let note = self.note(member);
+        format!("{note}{SEAL}{}", seal(&note))
+    }
+
+    /// Returns whether the object has the note that this set writes under `Keep`.
+    #[must_use]
+    pub fn has_kept(self, object: &Value) -> bool {
         marks::annotation(object, ANNOTATION)
             .is_some_and(|note| note == self.note(text(object, "/metadata/uid")))
+    }
+
+    /// Returns whether the object has such a note with any uids, as after a restore.
+    #[must_use]
+    pub fn has_kept_original(self, object: &Value) -> bool {
+        marks::annotation(object, ANNOTATION)
+            .is_some_and(|note| note.starts_with(&self.start()) && !note.contains(SEAL))
+    }
+
+    /// Returns whether this set has retained the object when it lost its entry.
+    #[must_use]
+    pub fn has_dropped(self, object: &Value, seal: impl FnOnce(&str) -> String) -> bool {
+        marks::annotation(object, ANNOTATION)
+            .is_some_and(|note| note == self.sealed_note(text(object, "/metadata/uid"), seal))
     }
 }
 
@@ -49,5 +82,15 @@ pub fn add(object: &mut Value, note: &str) {
 pub fn remove(object: &mut Value) {
     if let Some(Value::Object(annotations)) = object.pointer_mut("/metadata/annotations") {
         annotations.remove(ANNOTATION);
+    }
+}
+
+/// Removes a sealed note from an object, because it differs in each cluster.
+pub fn remove_sealed(object: &mut Value) {
+    if marks::annotation(object, ANNOTATION).is_some_and(|note| note.contains(SEAL)) {
+        remove(object);
+        if object.pointer("/metadata/annotations") == Some(&json!({})) {
+            super::normalize::remove(object, "/metadata", "annotations");
+        }
     }
 }

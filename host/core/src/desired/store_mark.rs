@@ -9,7 +9,7 @@ use crate::field;
 use crate::graph::member::MemberKey;
 
 /// The key prefix of marks within a partition.
-pub const PREFIX: &str = "members/";
+pub const PREFIX: &str = crate::records::Family::Members.prefix();
 
 /// The mark of one member. It reserves the member's key or name for a set.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,45 +4,66 @@ use std::borrow::Cow;
 
 use super::Graph;
 use super::labels::hook_name;
+use super::member::MemberKey;
 use super::members::Members;
-use super::plan::{EntryState, Plan};
+use super::plan::{EntryState, Plan, SetState};
 use super::removal::RemovalState;
+use super::standing::Holder;
 
 /// The maximum number of entry names in a reason. The reason omits the middle of a longer path.
 const MAX_NAMES: usize = 6;
 
 impl Plan {
-    /// Returns which prunes wait for a failed entry or for old Pods, or `None` if none does.
+    /// Returns which prunes wait and what holds them, or `None` if none does, or only a confirmation is missing.
     #[doc(hidden)]
     #[must_use]
     pub fn waiting_prunes(&self, graph: &Graph, members: &Members) -> Option<String> {
         let deferred = (self.removals.iter()).filter(|(_, state)| *state == RemovalState::Deferred);
-        let mut keys = deferred.map(|(key, _)| key).filter(|_| !graph.prunes_early);
+        let mut keys = deferred.map(|(key, _)| key);
+        let has_volume = keys.clone().any(MemberKey::is_volume);
         let first = keys.next()?;
         let subject = match keys.count() {
             0 => format!("the prune of {first} waits"),
             others => format!("the prunes of {first} and {others} more wait"),
         };
-        let mut entries = graph.entries().iter().zip(&self.entries);
-        match entries.find(|(_, state)| matches!(state, EntryState::Failed(_))) {
-            Some((entry, _)) => Some(format!(
-                "{subject} for the entry {:?}; if it needs what an old member holds, set spec.sets.pruneEarly",
-                entry.name
-            )),
-            None => {
-                let wait = |workload| {
-                    format!("{subject} until {workload} has no Pod of an older template")
-                };
-                members.first_rollout(graph).map(wait).or_else(|| {
-                    let (workload, drain) = members.first_drain()?;
-                    Some(format!(
-                        "{}; the Pod {} is terminating",
-                        wait(workload),
-                        drain.pod
-                    ))
-                })
-            }
+        let for_canary = || {
+            (self.state == SetState::Ready).then(|| {
+                format!("{subject} until the canary is promoted or the pipeline completes")
+            })
+        };
+        if graph.prunes_early {
+            return for_canary();
         }
+        let holder = |is_wanted: fn(&EntryState) -> bool| {
+            let mut entries = graph.entries().iter().zip(&self.entries);
+            let found = entries
+                .find(|(entry, state)| is_wanted(state) && members.holds_prunes(&entry.key, state));
+            found.map(|(entry, _)| format!("{subject} for the entry {:?}", entry.name))
+        };
+        let advice = match has_volume {
+            true => {
+                "to move a member to another owner, set its `on-delete` to `retain` before you remove its entry"
+            }
+            false => "if it needs what an old member holds, set spec.sets.pruneEarly",
+        };
+        let for_pods =
+            |workload| format!("{subject} until {workload} has no Pod of an older template");
+        // The advice would harm old Pods.
+        (members.first_rollout(graph).map(for_pods))
+            .or_else(|| {
+                let wait = holder(|state| matches!(state, EntryState::Failed(_)))?;
+                Some(format!("{wait}; {advice}"))
+            })
+            .or_else(|| {
+                let (workload, drain) = members.first_drain()?;
+                let wait = for_pods(workload);
+                Some(match &drain.holder {
+                    Holder::Pod(pod) => format!("{wait}; the Pod {pod} is terminating"),
+                    Holder::Job(job) => format!("{wait}; wait for its Job {job}, or delete it"),
+                })
+            })
+            .or_else(|| holder(|state| matches!(state, EntryState::Waiting(_))))
+            .or_else(for_canary)
     }
 
     /// Returns why an entry is not ready, or `None` if it is ready or the index is out of range.

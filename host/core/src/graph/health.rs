@@ -52,6 +52,14 @@ pub fn observed(object: &Value) -> Health {
     by_observed_generation(object).unwrap_or(Health::Ready)
 }
 
+/// Returns whether an object of a custom kind has no `Ready` condition, so that [`health`] can only presume that it is ready.
+#[doc(hidden)]
+#[must_use]
+pub fn is_silent(object: &Value) -> bool {
+    let group = group_of(text(object, "/apiVersion"));
+    group.contains('.') && !group.ends_with(".k8s.io") && condition(object, "Ready").is_none()
+}
+
 fn by_observed_generation(object: &Value) -> Option<Health> {
     let generation = field::at(object, "/metadata/generation")?.as_i64()?;
     let observed = field::at(object, "/status/observedGeneration")?.as_i64()?;

@@ -12,7 +12,7 @@ use super::containers::Hold;
 use super::entry::OnDelete;
 use super::member::{Inventory, Member, MemberKey};
 use super::observation::{Observation, Observations, Rejection, RejectionKind};
-use super::plan::Action;
+use super::plan::{Action, EntryState};
 use super::standing::{Drain, Standing};
 use crate::time::Timestamp;
 
@@ -171,6 +171,12 @@ impl Members {
                     member.removed_in.is_none() && graph.has_facts(index, &member.facts)
                 })
             })
+    }
+
+    /// Returns whether the prunes of a set wait for an entry in this state.
+    pub(super) fn holds_prunes(&self, key: &MemberKey, state: &EntryState) -> bool {
+        *state != EntryState::Ready
+            && !(self.standing(key)).is_some_and(|standing| standing.is_stranded)
     }
 
     /// Returns the first workload of a graph that may still run Pods of an older template.

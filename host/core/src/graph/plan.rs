@@ -148,6 +148,7 @@ pub struct Plan {
 /// - The host first reads a member, then records it, and then creates it.
 /// - The host writes an entry after the entry's dependencies are ready. An entry that needs no write keeps its state, regardless of its
 ///   dependencies. If orders contradict each other, a creation runs before an update.
+/// - A retained member without an entry leaves the set once the entries are written, because another set may wait for it.
 /// - A failed entry blocks its dependents and all pruning, but nothing else. A repair waits only for dependencies that need a write.
 /// - Pods of an older template block all pruning. If they terminate, or the workload holds their replacement, the set is not ready.
 /// - After all entries are ready, the host deletes the members without an entry in groups, called waves. Each wave starts when the members
@@ -190,6 +191,18 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
             }
             Presence::Absent if known.is_done => Step::Ready,
             Presence::Present(present) if known.is_done && present.is_terminating => Step::Ready,
+            Presence::Present(present)
+                if standing.is_some_and(|standing| standing.is_unseen)
+                    && on_existing != OnExisting::Refuse
+                    && !observation.is_busy
+                    && !present.is_terminating
+                    && matches!(ownership(entry, member, present), Ownership::Unowned) =>
+            {
+                Step::Failed(format!(
+                    "{} has appeared since the handler read the member; the host calls the handler again",
+                    entry.key
+                ))
+            }
             _ => step((entry, on_existing), member, observation, input, &mut wake),
         });
     }
@@ -256,7 +269,8 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
             },
         });
     }
-    let is_ready = entries.iter().all(|state| *state == EntryState::Ready);
+    let is_ready = (graph.entries().iter().zip(&entries))
+        .all(|(entry, state)| !members.holds_prunes(&entry.key, state));
     let mut removal = Removal::new(input.policy, input.now, true);
     for (key, known) in members.without_entry() {
         removal.push(key, known);
@@ -267,23 +281,46 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
         0 => 0,
         _ => members.inventory().count(),
     };
-    let is_allowed = input.pruning.allows(removal.len(), count);
+    // Finished Jobs pile up while their successors fail, and hold no data.
+    let (finished, unread) = match input.pruning {
+        Pruning::UpTo { .. } if !input.pruning.allows(removal.len(), count) => {
+            removal.finished_jobs(members)
+        }
+        _ => (0, Vec::new()),
+    };
+    let (pruned, counted) = (removal.len() - finished, count - finished);
+    let is_allowed = input.pruning.allows(pruned, counted);
     let awaits_rollout = count > 0 && !graph.prunes_early && members.first_rollout(graph).is_some();
     let drain = members.first_drain().filter(|_| count > 0);
     if let Some((_, drain)) = drain {
         wake.at(drain.look_at);
     }
     let is_due = is_ready && !awaits_rollout && drain.is_none() || graph.prunes_early;
-    let removals = if is_due && is_allowed {
-        removal.run(members, &mut actions, &mut budget, &mut wake)
-    } else {
-        removal.hold()
-    };
-    let state = if is_due && !is_allowed && input.pruning != Pruning::Suspended {
-        SetState::Unconfirmed {
-            pruned: removals.len(),
-            members: count,
+    let is_settled =
+        !(entries.iter()).any(|state| matches!(state, EntryState::Unknown | EntryState::Writing));
+    let removals = match (is_allowed, is_due) {
+        (true, true) => removal.run(members, &mut actions, &mut budget, &mut wake),
+        (true, false) if is_settled => {
+            removal.release(members, &mut actions, &mut budget, &mut wake)
         }
+        _ => removal.hold(),
+    };
+    let needs_confirmation = is_due && !is_allowed && input.pruning != Pruning::Suspended;
+    let state = if needs_confirmation && unread.is_empty() {
+        SetState::Unconfirmed {
+            pruned,
+            members: counted,
+        }
+    } else if needs_confirmation {
+        for key in unread {
+            if members
+                .get(key)
+                .is_some_and(|known| !known.observation.is_busy)
+            {
+                budget.spend(&mut actions, || Action::Observe(key.clone()));
+            }
+        }
+        SetState::Progressing
     } else {
         let may_defer = awaits_rollout || input.pruning == Pruning::Suspended;
         set_state(&entries, &removals, &actions, may_defer)
@@ -423,28 +460,48 @@ enum Ownership {
 }
 
 fn ownership(entry: &Entry, member: Option<&Member>, present: &PresentMember) -> Ownership {
-    match (&present.owner, member) {
-        (MemberOwner::ThisSet { .. }, Some(member)) if present.carries_nonce_of(member) => {
+    ownership_of(&entry.key, member, (&present.uid, &present.owner))
+}
+
+fn ownership_of(
+    key: &MemberKey,
+    member: Option<&Member>,
+    (uid, owner): (&str, &MemberOwner),
+) -> Ownership {
+    let has_uid = |member: &Member| member.uid.as_deref() == Some(uid);
+    match (owner, member) {
+        (MemberOwner::ThisSet { nonce }, Some(member)) if *nonce == member.nonce => {
             Ownership::Ours { is_labeled: true }
         }
         // Another client has removed the nonce.
-        (MemberOwner::ThisSet { nonce }, Some(member))
-            if nonce.is_empty() && member.uid.as_ref() == Some(&present.uid) =>
-        {
+        (MemberOwner::ThisSet { nonce }, Some(member)) if nonce.is_empty() && has_uid(member) => {
             Ownership::Ours { is_labeled: false }
         }
         (MemberOwner::ThisSet { .. }, _) => Ownership::Foreign(format!(
-            "{} carries the labels of this set, but is missing from its inventory; to keep it, remove its labels `applyset.kubernetes.io/part-of` and `configurator.dev/configurator`, and set `on-existing` to `adopt`; otherwise delete it",
-            entry.key
+            "{key} carries the labels of this set, but is missing from its inventory; to keep it, remove its labels `applyset.kubernetes.io/part-of` and `configurator.dev/configurator`, and set `on-existing` to `adopt`; otherwise delete it"
         )),
         (MemberOwner::Other(owner), _) => Ownership::Foreign(format!(
-            "{} belongs to {owner}; remove it from that owner or from this set",
-            entry.key
+            "{key} belongs to {owner}; remove it from that owner or from this set"
         )),
-        (MemberOwner::Unowned, Some(member)) if member.uid.as_ref() == Some(&present.uid) => {
+        (MemberOwner::Unowned, Some(member)) if has_uid(member) => {
             Ownership::Ours { is_labeled: false }
         }
         (MemberOwner::Unowned, _) => Ownership::Unowned,
+    }
+}
+
+/// Returns whether an entry keeps, adopts or counts on the object with this uid and owner, instead of refusing it.
+#[doc(hidden)]
+#[must_use]
+pub fn accepts(
+    (key, on_existing): (&MemberKey, OnExisting),
+    member: Option<&Member>,
+    found: (&str, &MemberOwner),
+) -> bool {
+    match ownership_of(key, member, found) {
+        Ownership::Ours { .. } => true,
+        Ownership::Unowned => on_existing != OnExisting::Refuse,
+        Ownership::Foreign(_) => false,
     }
 }
 

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use self::container::{Container, containers};
 use super::health;
-use super::pods::{deadline_of, label, template_of};
+use super::pods::{deadline_of, items, label, template_of};
 use crate::field::{self, text};
 use crate::time::Timestamp;
 
@@ -185,7 +185,21 @@ fn of_pod(pod: &Value, now: Timestamp) -> Option<(&str, String)> {
     }
     // One container often fails its probe because another has failed.
     let failure = containers(pod).find_map(|container| container.failure(now));
-    failure.or_else(|| containers(pod).find_map(Container::wait))
+    failure
+        .or_else(|| containers(pod).find_map(Container::wait))
+        .or_else(|| closed_gate(pod))
+}
+
+fn closed_gate(pod: &Value) -> Option<(&str, String)> {
+    condition(pod, "ContainersReady", "True")?;
+    let gates = items(pod, "/spec/readinessGates").iter();
+    let gate = gates
+        .map(|gate| text(gate, "/conditionType"))
+        .find(|gate| condition(pod, gate, "True").is_none())?;
+    Some((
+        "ReadinessGatesNotReady",
+        format!("waits for its readiness gate {gate}"),
+    ))
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::member::MemberKey;
-use super::standing::Drain;
+use super::standing::{Drain, Holder};
 use crate::field::{self, text};
 use crate::time::Timestamp;
 
@@ -109,11 +109,39 @@ pub fn draining(pods: &[Value], now: Timestamp) -> Option<Drain> {
         .max_by_key(|(deadline, _)| *deadline)?;
     let grace = field::at(pod, "/metadata/deletionGracePeriodSeconds").and_then(Value::as_u64);
     let drained = Duration::from_secs(grace.unwrap_or(0)).saturating_sub(deadline.since(now));
-    let pause = (drained / 8).clamp(DRAIN_PAUSES.0, DRAIN_PAUSES.1);
     Some(Drain {
-        pod: text(pod, "/metadata/name").to_owned(),
-        look_at: now.after(pause).min(deadline),
+        holder: Holder::Pod(text(pod, "/metadata/name").to_owned()),
+        look_at: now.after(pause_after(drained)).min(deadline),
     })
+}
+
+/// Returns an active Job that a CronJob may have started before its latest change. A later Job holds nothing, so Jobs that overlap cannot
+/// hold a prune for ever.
+///
+/// The name of a Job ends with the minute at which it was due, counted from 1970.
+#[must_use]
+pub fn old_job(cron_job: &Value, now: Timestamp) -> Option<Drain> {
+    let writes = items(cron_job, "/metadata/managedFields").iter();
+    let changed_at = writes
+        .filter(|write| text(write, "/subresource").is_empty())
+        .filter_map(|write| text(write, "/time").parse::<Timestamp>().ok())
+        .max()?;
+    let mut jobs = (items(cron_job, "/status/active").iter()).map(|job| text(job, "/name"));
+    let job = jobs.find(|name| {
+        let minute = name
+            .rsplit('-')
+            .next()
+            .and_then(|end| end.parse::<i64>().ok());
+        minute.is_none_or(|minute| minute <= changed_at.as_millis() / 60_000)
+    })?;
+    Some(Drain {
+        holder: Holder::Job(job.to_owned()),
+        look_at: now.after(pause_after(now.since(changed_at))),
+    })
+}
+
+fn pause_after(wait: Duration) -> Duration {
+    (wait / 8).clamp(DRAIN_PAUSES.0, DRAIN_PAUSES.1)
 }
 
 #[cfg(test)]
@@ -163,18 +191,25 @@ mod tests {
             let deadline = deadline.map(|second| at(second).to_string());
             json!({"metadata": {"name": hash, "labels": {"pod-template-hash": hash}, "deletionTimestamp": deadline, "deletionGracePeriodSeconds": 600}})
         };
-        let look =
-            |pods: &[Value], now| draining(pods, at(now)).map(|drain| (drain.pod, drain.look_at));
+        let look = |pods: &[Value], now| {
+            draining(pods, at(now)).map(|drain| (drain.holder, drain.look_at))
+        };
         let pods = [
             pod("new", None),
             pod("new", Some(900)),
             pod("old", Some(600)),
         ];
         for (now, next) in [(0, 1), (80, 90), (400, 430), (590, 600)] {
-            assert_eq!(look(&pods, now), Some(("old".into(), at(next))));
+            assert_eq!(
+                look(&pods, now),
+                Some((Holder::Pod("old".into()), at(next)))
+            );
         }
         assert_eq!(look(&pods, 600), None);
         // Without replicas, no Pod shows the newest template.
-        assert_eq!(look(&pods[2..], 0), Some(("old".into(), at(1))));
+        assert_eq!(
+            look(&pods[2..], 0),
+            Some((Holder::Pod("old".into()), at(1)))
+        );
     }
 }

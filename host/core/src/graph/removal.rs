@@ -78,6 +78,45 @@ impl<'a> Removal<'a> {
             .collect()
     }
 
+    /// Returns the number of Jobs that have finished or are gone, and the Jobs that the host has yet to read.
+    pub(super) fn finished_jobs(&self, all: &Members) -> (usize, Vec<&'a MemberKey>) {
+        let (mut finished, mut unread) = (0, Vec::new());
+        let jobs = (self.members.iter()).filter(|(key, ..)| key.group_kind() == ("batch", "Job"));
+        for (key, _, observation) in jobs {
+            let has_finished = all.standing(key).and_then(|standing| standing.has_finished);
+            match (&observation.found, has_finished) {
+                (Presence::Absent | Presence::NoKind, _) | (Presence::Present(_), Some(true)) => {
+                    finished += 1;
+                }
+                (Presence::Present(_), Some(false)) => {}
+                _ => unread.extend(observation.rejection.is_none().then_some(*key)),
+            }
+        }
+        (finished, unread)
+    }
+
+    /// Adds the next actions for the members that their entries have retained, and holds the others.
+    pub(super) fn release(
+        mut self,
+        all: &Members,
+        actions: &mut Vec<Action>,
+        budget: &mut Budget,
+        wake: &mut Wake,
+    ) -> Vec<(MemberKey, RemovalState)> {
+        let policy = self.policy;
+        let (retained, others) = std::mem::take(&mut self.members)
+            .into_iter()
+            .partition(|(key, member, _)| is_retained(key, member.facts.on_delete, policy));
+        let others = Self {
+            members: others,
+            ..self
+        };
+        self.members = retained;
+        let mut states = self.run(all, actions, budget, wake);
+        states.extend(others.hold());
+        states
+    }
+
     /// Adds the next actions, which release retained members and delete the first wave of the others. A container on hold delays no wave.
     pub(super) fn run(
         mut self,

@@ -19,17 +19,32 @@ pub struct Standing {
     pub needs_repair: bool,
     /// True if a mark on the member itself retains it.
     pub is_kept: bool,
-    /// True if the set has [released](crate::desired::released) the member under an earlier Configurator with the same name.
+    /// True if the set has [released](crate::desired::released) the member, and may take it back.
     pub is_released: bool,
+    /// True if the handler has read the member without getting this object, so that its entry is not meant for an object that exists.
+    pub is_unseen: bool,
+    /// True if the member was ready, and its namespace is being deleted. It then holds up no prune.
+    pub is_stranded: bool,
+    /// Whether a Job without an entry has completed or failed. `None` until the host has read it.
+    pub has_finished: Option<bool>,
 }
 
-/// A terminating Pod of an older template. The set prunes nothing, and is not ready while it has something to prune.
+/// Work of an older template that the status of its workload omits. The set prunes nothing, and is not ready while it has something to prune.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Drain {
-    /// The name of the Pod.
-    pub pod: String,
+    /// The one that does the work.
+    pub holder: Holder,
     /// The time at which this fact expires. The host then looks at the Pods again before it prunes.
     pub look_at: Timestamp,
+}
+
+/// The name of an object that may need the members of an older template.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Holder {
+    /// A terminating Pod.
+    Pod(String),
+    /// An active Job of a CronJob.
+    Job(String),
 }
 
 /// An incomplete rollout. The old Pods may need members that have lost their entries, so the set prunes nothing.

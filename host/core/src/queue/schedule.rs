@@ -3,6 +3,8 @@
 use std::fmt::Debug;
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 use super::Queue;
 use super::object_state::Work;
 use super::timers::Timer;
@@ -45,7 +47,60 @@ fn last_until(calendar: &dyn Calendar, now: Timestamp) -> Option<Timestamp> {
     next(low)
 }
 
+/// What the earlier schedules of a Configurator mean for its latest tick.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct SchedulePast {
+    /// The time at which a Configurator with this name first had a schedule.
+    pub declared_at: Timestamp,
+    /// The time since which the current schedule is in force.
+    pub since: Timestamp,
+    /// The latest tick of the earlier schedules.
+    pub earlier: Option<Timestamp>,
+}
+
+impl SchedulePast {
+    /// Returns the past of a Configurator that has had no other schedule.
+    #[must_use]
+    pub const fn starting_at(declared_at: Timestamp) -> Self {
+        Self {
+            declared_at,
+            since: declared_at,
+            earlier: None,
+        }
+    }
+
+    /// Returns the latest time that was due under the schedule in force at that time. `calendar` is the current one.
+    #[must_use]
+    pub fn last_tick(self, calendar: &dyn Calendar, now: Timestamp) -> Option<Timestamp> {
+        (last_until(calendar, now).filter(|tick| *tick > self.since)).or(self.earlier)
+    }
+
+    /// Returns the past after another schedule has replaced `calendar`. A time of the change that cannot be right counts as `now`.
+    #[must_use]
+    pub fn replaced(
+        self,
+        calendar: &dyn Calendar,
+        changed_at: Option<Timestamp>,
+        now: Timestamp,
+    ) -> Self {
+        let since = (changed_at.filter(|at| self.since < *at && *at <= now)).unwrap_or(now);
+        Self {
+            since,
+            earlier: self.last_tick(calendar, since),
+            ..self
+        }
+    }
+}
+
 impl<R> Queue<R> {
+    /// Corrects the latest tick, which [`follow_calendar`](Self::follow_calendar) has taken from the current schedule alone.
+    #[doc(hidden)]
+    pub fn set_last_tick(&mut self, tick: Option<Timestamp>) {
+        self.last_tick = tick;
+    }
+
     /// Returns the past ticks of an object. It has had all ticks up to `handled_until`, which is `None` if the host catches up none.
     #[doc(hidden)]
     #[must_use]

@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::Run;
 use crate::authorization::{
     AuthorizationError, AuthorizedOperation, Caller, authorize, authorize_field_transfer,
-    check_all_rules, with_reach,
+    authorize_metadata_patch, check_all_rules, with_reach,
 };
 use crate::capability::Capabilities;
 use crate::fault::Fault;
@@ -110,6 +110,21 @@ impl Run {
         let caller = self.caller_of_members(field_manager);
         let capabilities = self.capabilities();
         authorize_field_transfer(target, managed_fields, caller, capabilities, &self.ceiling)
+    }
+
+    /// Authorizes a merge patch from `field_manager` that removes the set's marks from the metadata of a member.
+    ///
+    /// # Errors
+    /// Fails like [`authorize`].
+    #[doc(hidden)]
+    pub fn authorize_unmarking(
+        &self,
+        target: &KubernetesRequest,
+        metadata: &Value,
+        field_manager: &str,
+    ) -> Result<AuthorizedOperation, AuthorizationError> {
+        let caller = self.caller_of_members(field_manager);
+        authorize_metadata_patch(target, metadata, caller, self.capabilities(), &self.ceiling)
     }
 
     fn caller_of_members<'a>(&'a self, field_manager: &'a str) -> Caller<'a> {

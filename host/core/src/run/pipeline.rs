@@ -194,7 +194,8 @@ impl Run {
             if self.chain == Chain::Deletion {
                 return self.refuse_output(unsupported(NO_REQUEUE.to_owned()));
             }
-            let at = now.after(after.unwrap_or_default().max(MIN_REQUEUE));
+            // The handler has computed the delay from its own `now`, which an outage leaves behind.
+            let at = (self.entered_at.after(after.unwrap_or_default())).max(now.after(MIN_REQUEUE));
             self.requeue_at = Some(self.requeue_at.map_or(at, |earlier| earlier.min(at)));
             output.outcome = Outcome::Done;
         }

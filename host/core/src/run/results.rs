@@ -21,6 +21,8 @@ impl Run {
             );
             return self.handle_failure(host_failure(fault, Reaction::Fail));
         };
+        self.member_reads.has_written |= plan.writes();
+        self.note_misses(&results);
         if let Some(step) = self.learn_answers(&plan, &mut results) {
             return step;
         }

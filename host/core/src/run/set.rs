@@ -75,11 +75,17 @@ impl Run {
     /// Returns whether the current phase has returned a set that gives a deletion nothing to do.
     #[must_use]
     pub fn has_empty_set(&self) -> bool {
-        let (SetProgress::Returned(request) | SetProgress::Reconciling(request, _)) = &self.set
-        else {
-            return false;
-        };
-        request.set.entries.is_empty() && request.set.pre_terminate.is_empty()
+        self.returned_set().is_some_and(|request| {
+            request.set.entries.is_empty() && request.set.pre_terminate.is_empty()
+        })
+    }
+
+    /// Returns the set of the current phase.
+    pub(super) const fn returned_set(&self) -> Option<&Arc<SetRequest>> {
+        match &self.set {
+            SetProgress::Returned(request) | SetProgress::Reconciling(request, _) => Some(request),
+            SetProgress::None | SetProgress::Ready(_) | SetProgress::MembersDeleted => None,
+        }
     }
 
     /// Returns the rule that determines whether the handler of the current phase may return a set.

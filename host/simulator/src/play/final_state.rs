@@ -255,6 +255,7 @@ impl World<'_> {
 
 /// Returns the object without the metadata that the server manages.
 fn without_server_metadata(mut object: Value) -> Value {
+    configurator_core::desired::released::remove_sealed(&mut object);
     if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut) {
         for volatile in [
             "uid",

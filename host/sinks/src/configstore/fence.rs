@@ -6,11 +6,16 @@
 //! safe.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::{Read, Write};
+use configurator_core::records::Family;
 
 use super::{Condition, ConfigStore};
+
+const PREFIX: &str = Family::Fences.prefix();
 
 /// A store key whose value names the host that may write. The next holder overwrites it. From then on, the store rejects every write of the
 /// previous holder, however late it arrives.
@@ -22,7 +27,20 @@ pub struct Fence {
     holder: String,
     /// The number of hand-overs of the permission to write, at the time when the holder gained it.
     term: u32,
+    refusal: Refusal,
 }
+
+/// A flag that all clones of a fence share. It is no part of the fence's identity.
+#[derive(Debug, Clone, Default)]
+struct Refusal(Arc<AtomicBool>);
+
+impl PartialEq for Refusal {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Eq for Refusal {}
 
 /// The fence that is currently stored under a key.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -37,7 +55,7 @@ impl CurrentFence {
     /// # Errors
     /// Fails if the store cannot be read.
     pub async fn read(store: &dyn ConfigStore, name: &str) -> Result<Self, Fault> {
-        let key = format!("fences/{name}");
+        let key = format!("{PREFIX}{name}");
         let value = store.get(&key).await?;
         Ok(Self { key, value })
     }
@@ -51,6 +69,7 @@ impl CurrentFence {
             number: number.saturating_add(1),
             holder: holder.to_owned(),
             term,
+            refusal: Refusal::default(),
         }
     }
 
@@ -61,6 +80,13 @@ impl CurrentFence {
         let (_, holder, term) = self.parse_value();
         holder.is_some_and(|holder| holder != next.holder)
             && term.is_some_and(|term| term >= next.term)
+    }
+
+    /// Returns the host that has raised this fence.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn holder(&self) -> Option<&str> {
+        self.parse_value().1
     }
 
     fn parse_value(&self) -> (u64, Option<&str>, Option<u32>) {
@@ -91,7 +117,7 @@ impl Fence {
             return Ok(true);
         }
         // An earlier attempt may have succeeded although its response was lost.
-        let name = self.key.strip_prefix("fences/").unwrap_or(&self.key);
+        let name = self.key.strip_prefix(PREFIX).unwrap_or(&self.key);
         let found = CurrentFence::read(store, name).await?;
         Ok(found.value == Some(self.value()))
     }
@@ -122,8 +148,18 @@ impl Fence {
         let is_superseded = |fence: &&Self| stored.get(&fence.key) != Some(&fence.value());
         match fences.iter().find(is_superseded) {
             None => Ok(()),
-            Some(fence) => Err(fence.superseded_fault(stored)),
+            Some(fence) => {
+                fence.refusal.0.store(true, Ordering::Relaxed);
+                Err(fence.superseded_fault(stored))
+            }
         }
+    }
+
+    /// Returns whether a store has refused a write with this fence.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_refused(&self) -> bool {
+        self.refusal.0.load(Ordering::Relaxed)
     }
 
     fn superseded_fault(&self, stored: &BTreeMap<String, String>) -> Fault {

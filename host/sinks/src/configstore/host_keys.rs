@@ -3,30 +3,12 @@
 //! A *partition* is the part of a store that belongs to the Configurators of one namespace, or to all ClusterConfigurators.
 
 use configurator_core::partition;
-
-/// The prefixes of these keys, within a partition.
-const PREFIXES: &[&str] = &[
-    "effects/",
-    "fences/",
-    "ledger/",
-    "members/",
-    "modules/",
-    "origins/",
-    "orphans/",
-    "partitions/",
-    "retained/",
-    "retired/",
-    "revisions/",
-    "sets/",
-    "states/",
-    "trees/",
-];
+use configurator_core::records::Family;
 
 /// Returns whether a key is reserved for the host. Requests cannot read or write such keys.
 #[must_use]
 pub fn is_host_key(key: &str) -> bool {
-    let key = partition::strip_partition(key);
-    PREFIXES.iter().any(|prefix| key.starts_with(prefix))
+    Family::of(partition::strip_partition(key)).is_some()
 }
 
 /// Returns whether a key is one of the host's own records, which can live apart from the keys of handlers. The mark of a set's member in

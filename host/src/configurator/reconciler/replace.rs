@@ -12,6 +12,7 @@ use crate::cache::own_writes::OwnWrites;
 use crate::cache::{CacheParts, ReadCache};
 use crate::cluster::identification::identified;
 use crate::cluster::impersonation::acting_as;
+use crate::declaration::schedule_past;
 use crate::deletion::finalizer::Finalizer;
 use crate::deletion::holders::finalized_kinds;
 use crate::effects::idempotency::Effects;
@@ -56,6 +57,12 @@ impl Reconciler {
         declared: &resource::Configurator,
         loaded: LoadedConfigurator,
     ) {
+        let running = self.worker.as_ref().map(|worker| &worker.configurator);
+        let was_idle = running.is_none_or(|running| running.suspend);
+        let had_schedule = running.map(|running| running.watch.schedule.is_some());
+        if had_schedule == Some(true) && loaded.configurator.watch.schedule.is_none() {
+            schedule_past::forget(&*self.host.stores.config_store, &declared.key()).await;
+        }
         let LoadedConfigurator {
             configurator,
             module,
@@ -143,10 +150,20 @@ impl Reconciler {
             let stores = host.stores_of(&configurator);
             let reruns = configurator.reruns_on_member_change();
             Arc::new(
-                Sets::new(inventories, kinds, stores, metrics, reruns)
-                    .of_worker(cache.budget(), objects.part(|record| &mut record.set)),
+                Sets::new(
+                    inventories,
+                    kinds,
+                    stores,
+                    host.surroundings.clone(),
+                    metrics,
+                    reruns,
+                )
+                .of_worker(cache.budget(), objects.part(|record| &mut record.set)),
             )
         });
+        if let Some(sets) = sets.as_ref().filter(|_| was_idle || configurator.suspend) {
+            sets.note_interruption();
+        }
         let store = StateStore::new(
             client.clone(),
             resource.clone(),
@@ -194,6 +211,8 @@ impl Reconciler {
                 .map(|detector| Arc::new(detector.with_arrivals(host.arrivals.clone()))),
             arrivals: host.arrivals.clone(),
             awaits_restore_until: created.after(host.settings.state_retention),
+            claims_every_object: declared.spec.deletion.every_object
+                && configurator.teardown().is_none(),
             ledger,
             finalizer,
             sets,
@@ -202,7 +221,12 @@ impl Reconciler {
             ticks: TickRecords::new(
                 host.stores.config_store.clone(),
                 &configurator,
-                &declared.metadata,
+                created,
+                // A host that has run until now knows better when the schedule changed.
+                match had_schedule {
+                    Some(_) => Some(host.clock.now()),
+                    None => schedule_past::changed_at(&declared.metadata),
+                },
             ),
             handler_metrics: host.metrics.handlers_of(&key),
             publisher: host.outputs.publisher.of(&configurator),
@@ -218,6 +242,7 @@ impl Reconciler {
         }
         self.observed.running = Some((configurator.generation, digest.clone()));
         self.observed.is_suspended = configurator.suspend;
+        self.observed.claims_every_object = declared.spec.deletion.every_object;
         self.observed.report = WorkerReport::default();
         if self.host.settings.unreviewed.as_ref() != Some(&configurator.key) {
             self.permissions.start(configurator.clone(), watched);

@@ -87,7 +87,8 @@ impl Reconciler {
         mut loaded: LoadedConfigurator,
     ) {
         let candidate = loaded.module.clone();
-        let is_same = self.is_same_except_module(&loaded);
+        let is_same = self.is_same_except_module(&loaded)
+            && self.observed.claims_every_object == resource.spec.deletion.every_object;
         self.canary.promoted = None;
         let (Some(policy), Some(stable)) = (canary::policy(resource), loaded.stable.take()) else {
             self.end_canary(None);

@@ -106,6 +106,13 @@ pub(super) fn with_way_out(
 ) -> String {
     let holds_up = match condition {
         (_, _, super::HOT_LOOP | super::PINNED | "RunningPrevious") => false,
+        // The previous revision still runs the deletions.
+        (_, _, reason)
+            if state.running.is_some()
+                && (state.refusal.as_ref()).is_some_and(|refusal| refusal.reason == reason) =>
+        {
+            state.report.has_deletions
+        }
         // In these states, the host does not see which objects are being deleted.
         (READY, "False", _) | (DEGRADED, "True", "ObjectsRestored" | "WatchFailed") => true,
         (DEGRADED, "True", _) => {

@@ -5,11 +5,12 @@ use std::sync::Arc;
 use configurator_core::fault::Fault;
 use configurator_core::plan::{Failure, Plan};
 use configurator_core::run::{Call, Finish, Pause, Run, SetOutcome, SetRequest, Step};
+use configurator_core::time::Timestamp;
 
 use super::{Owner, Runner, StopReason};
 use crate::effects::call_mode::CallMode;
 use crate::effects::executor::{IdempotencyKeys, ReadyConditions, SendContext};
-use crate::run::steps::{Next, Performer};
+use crate::run::steps::{Next, Performer, read_members};
 use crate::sets::{SetContext, SetRun};
 use crate::sinks::response_budget::{PausedResponses, RunResponses};
 use crate::telemetry::redaction::{Redactor, Source};
@@ -71,6 +72,14 @@ impl Performer for PreviewRun<'_> {
     /// The first failure of the run, if any, or the reason why the preview cannot follow the run further.
     type End = Result<Option<Failure>, StopReason>;
 
+    fn run(&mut self) -> &mut Run {
+        self.run
+    }
+
+    fn now(&self) -> Timestamp {
+        self.runner.host.clock.now()
+    }
+
     fn before_step(&mut self, _: &Step) {
         self.redactor = Arc::new(self.runner.journal.redactor());
     }
@@ -98,7 +107,7 @@ impl Performer for PreviewRun<'_> {
         if let Err(fault) = ReadyConditions::of(plan) {
             return Next::Break(Err(StopReason::failed(fault)));
         }
-        let answered = match self.dry_set_run().read_members(plan).await {
+        let answered = match read_members(self, plan).await {
             Ok(answered) => answered,
             Err(failure) => return Next::Break(Ok(Some(failure))),
         };

@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
+use configurator_core::records::Family;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore::Identity;
 use parking_lot::Mutex;
@@ -19,7 +20,7 @@ use crate::records::seal::HostKey;
 use crate::sinks::configstore::{ConfigStore, Fence};
 
 /// The prefix of the keys `origins/{uid of the configurator}/{uid}`. Only restored objects have one.
-pub(crate) const ORIGINS: &str = "origins/";
+pub(crate) const ORIGINS: &str = Family::Origins.prefix();
 
 /// The origins of one Configurator's objects.
 pub(crate) struct Origins {

@@ -9,6 +9,7 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::Write;
 use configurator_core::partition::succession::{Succession, mark_of};
 use configurator_core::partition::{NAMESPACES, Partition, is_namespace};
+use configurator_core::records::Family;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{Api, ListParams, Patch, PatchParams};
 use kube::{Client, ResourceExt as _};
@@ -21,7 +22,7 @@ use crate::sinks::secretstore::SecretStore;
 
 /// The annotation with the mark of a Namespace.
 pub(crate) const MARK: &str = "configurator.dev/partition";
-const PREFIX: &str = "partitions/";
+const PREFIX: &str = Family::Partitions.prefix();
 
 // The names of the records, for the fields of `StoredPartition`.
 pub(crate) const HOME: &str = "home";

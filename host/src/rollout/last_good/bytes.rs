@@ -17,6 +17,7 @@ use configurator_background::work::Background;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::last_good::Usage;
 use configurator_core::layers::Write;
+use configurator_core::records::Family;
 use configurator_guest::bytes::ModuleBytes;
 use flate2::Compression;
 use flate2::bufread::{GzDecoder, GzEncoder};
@@ -68,7 +69,7 @@ pub(crate) struct Reservation {
 
 impl StoredBytes<'_> {
     fn prefix(&self, digest: &str) -> String {
-        format!("modules/{}/{digest}/", self.uid)
+        format!("{}{}/{digest}/", Family::Modules.prefix(), self.uid)
     }
 
     /// Returns a module, unless it is missing, incomplete or damaged.

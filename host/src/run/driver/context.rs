@@ -33,6 +33,8 @@ pub struct RunContext {
     pub guest: GuestRuntime,
     /// The mode in which the host calls handlers.
     pub call_mode: CallMode,
+    /// True if each watched object gets its finalizer or its record before any handler runs.
+    pub(crate) claims_every_object: bool,
     /// Runs large redactions.
     pub(crate) background: configurator_background::work::Background,
     /// The keys from which calls get secure random numbers.

@@ -112,6 +112,14 @@ impl Driver {
                 fields,
             );
         }
+        // A status tells users that the operator has the object in hand, so its cleanup must not be missed.
+        if self.run.configurator().deletion.is_handled() && !statuses.is_empty() {
+            let members = self.run.members().iter();
+            let reported = members.filter(|member| statuses.contains_key(&member.key));
+            if let Err(fault) = Box::pin(self.claim(&Vec::from_iter(reported.cloned()))).await {
+                return Some(Failure::of_request("status", fault));
+            }
+        }
         let length = end
             .failure()
             .map_or(0, |failure| failure.fault.message.len());

@@ -9,9 +9,8 @@ use std::collections::BTreeSet;
 use configurator_core::desired::Termination;
 use configurator_core::fault::Fault;
 use configurator_core::graph::deletion::TerminationPolicy;
-use configurator_core::graph::member::{Inventory, Member};
+use configurator_core::graph::member::{Inventory, Member, MemberKey};
 use configurator_core::graph::members::Members;
-use configurator_core::graph::removal::is_retained;
 use configurator_core::layers::Write;
 use configurator_core::request::ObjectRef;
 use parking_lot::Mutex;
@@ -19,6 +18,7 @@ use tokio::sync::OnceCell;
 
 use super::member::{member_spec, read_member};
 use super::pages::PAGE_SIZE;
+use super::word::Word;
 use super::{InventoryStore, StoredInventory};
 use crate::resource::object_set::{MemberSpec, ObjectSet, ObjectSetSpec, SetOwner};
 use crate::resource::segment_of;
@@ -27,6 +27,29 @@ use crate::sets::faults::invalid;
 use crate::sets::policy::policy_text;
 use crate::sets::pre_terminate::PreTerminate;
 use crate::sinks::configstore::{Fence, segments_below};
+
+/// The segment below `retained/`. No namespace starts with `_`.
+pub(crate) const SEGMENT: &str = "_kept";
+
+/// Returns the prefix of the copies of a Configurator's name.
+pub(crate) fn prefix_of(configurator: &ObjectRef) -> String {
+    format!("{PREFIX}{SEGMENT}/{}/", segment_of(configurator))
+}
+
+/// Returns the namespace with which the owner of a stored page goes. It is empty if there is none.
+pub(crate) fn namespace_of(page: &str) -> Option<String> {
+    let owner = read_page("", page).ok()?.spec.owner;
+    Some(match (&*owner.api_version, &*owner.kind) {
+        ("v1", "Namespace") => owner.name,
+        _ => owner.namespace,
+    })
+}
+
+/// Returns the members of a stored page.
+pub(in crate::sets) fn members_of(page: &str) -> Vec<MemberKey> {
+    let members = read_page("", page).map(|page| page.spec.members);
+    members.iter().flatten().map(MemberSpec::key).collect()
+}
 
 /// The copies of one Configurator's name.
 pub(super) struct KeptSets {
@@ -40,8 +63,7 @@ pub(super) struct KeptSets {
 impl KeptSets {
     pub(super) fn new(configurator: &ObjectRef) -> Self {
         Self {
-            // No namespace starts with `_`.
-            prefix: format!("{PREFIX}_kept/{}/", segment_of(configurator)),
+            prefix: prefix_of(configurator),
             owners: OnceCell::new(),
             turn: tokio::sync::Mutex::default(),
         }
@@ -87,6 +109,14 @@ impl InventoryStore {
             uid: member.uid.as_ref().map(|_| String::new()),
             ..member_spec(key, member)
         }));
+        let mut receipts = stored.receipts.clone();
+        for (_, member) in members.inventory() {
+            receipts.update(&member.nonce, |receipt| match stored.is_restored {
+                true => receipt.kept = Some(String::new()),
+                false if is_unmarked(Some(member)) => {}
+                false => receipt.kept.clone_from(&member.uid),
+            });
+        }
         let stale = Write::DeletePrefix(prefix.clone());
         self.config.write(vec![stale], fences).await?;
         // The first page comes last, and so proves that the copy is whole.
@@ -106,8 +136,9 @@ impl InventoryStore {
                 seal: String::new(),
             };
             let mut page = ObjectSet::new(&stored.object_set.name, spec);
+            stored.word.write(&mut page);
             stored.completions.write(&mut page);
-            stored.receipts.write(&mut page);
+            receipts.write(&mut page);
             let text = serde_json::to_string(&page).map_err(|error| invalid(error.to_string()))?;
             let write = Write::Put(format!("{prefix}{index}"), text);
             self.config.write(vec![write], fences).await?;
@@ -164,6 +195,7 @@ impl InventoryStore {
             members.extend(spec.members.iter().map(read_member));
             stored.completions.read(&metadata);
             stored.receipts.read(&metadata);
+            stored.word = Word::read(&metadata);
             (stored.version, stored.termination_policy) = (spec.version, spec.termination_policy);
             match PreTerminate::open(key, &origin.uid, spec.pre_terminate, spec.sent) {
                 Some(requests) => stored.pre_terminate = requests,
@@ -182,11 +214,8 @@ impl InventoryStore {
                 receipt.expects.get_or_insert_default().is_pending = true;
             });
         }
-        // Such a record would keep the member's Namespace from being deleted.
-        let deleted = members.iter().filter(|(key, member)| {
-            !is_retained(key, member.facts.on_delete, TerminationPolicy::KeepVolumes)
-        });
-        let records = deleted.map(|(key, _)| Write::Delete(record_of(key)));
+        // The inventory now protects the containers of these members.
+        let records = members.keys().map(|key| Write::Delete(record_of(key)));
         self.config.write(records.collect(), fences).await?;
         self.save(&mut stored, members.iter(), None, fences).await
     }

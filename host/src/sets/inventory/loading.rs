@@ -8,6 +8,7 @@ use configurator_core::graph::member::{Inventory, Member, MemberKey};
 use super::member::read_member;
 use super::page::Page;
 use super::prefetch::ListedPage;
+use super::word::Word;
 use super::{InventoryStore, StoredInventory};
 use crate::resource::object_set::{ObjectSet, SetOwner};
 use crate::sets::pre_terminate::PreTerminate;
@@ -169,6 +170,7 @@ impl InventoryStore {
         stored.status = found.status;
         stored.completions.read(&found.metadata);
         stored.receipts.read(&found.metadata);
+        stored.word = Word::read(&found.metadata);
         stored.pages = vec![head];
         inventory.extend(spec.members.iter().map(read_member));
         if spec.pages > 1 {
@@ -177,6 +179,8 @@ impl InventoryStore {
         for index in 1..usize::try_from(spec.pages).unwrap_or(1) {
             let mut page = self.numbered_page(owner, index, numbers);
             let found = self.read_page(&mut page).await?;
+            stored.word =
+                (found.as_ref()).map_or(Word::Unknown, |found| Word::read(&found.metadata));
             if let Some(found) = &found {
                 stored.completions.read(&found.metadata);
                 stored.receipts.read(&found.metadata);

@@ -12,7 +12,7 @@
 //! before it creates another page. It deletes the first page last.
 
 mod completions;
-pub(super) mod kept;
+pub(crate) mod kept;
 mod loading;
 mod member;
 mod page;
@@ -21,6 +21,7 @@ mod prefetch;
 pub(super) mod receipts;
 mod reseal;
 mod restore;
+pub(super) mod word;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -31,6 +32,7 @@ use configurator_core::desired::marks::{CONFIGURATOR, SetId};
 use configurator_core::digest::digest_of;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::{Member, MemberKey};
+use configurator_core::records::Family;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore::Identity;
 use kube::Client;
@@ -69,7 +71,7 @@ const NAME_PREFIX_LENGTH: usize = 40;
 /// The number of hexadecimal digits that make the name of an `ObjectSet` unique.
 const NAME_HASH_DIGITS: usize = 16;
 /// The prefix of sequence numbers in the config store.
-const PREFIX: &str = "sets/";
+const PREFIX: &str = Family::Sets.prefix();
 
 /// Reads and writes the inventories of one Configurator.
 pub(crate) struct InventoryStore {
@@ -85,8 +87,7 @@ pub(crate) struct InventoryStore {
 }
 
 /// The stored form of an inventory, without its members.
-#[derive(Debug, Clone)]
-#[cfg_attr(test, derive(Default))]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct StoredInventory {
     /// The `ObjectSet` that holds the first page.
     pub(crate) object_set: ObjectRef,
@@ -96,6 +97,9 @@ pub(crate) struct StoredInventory {
     /// The version of the set.
     pub(crate) version: u64,
     pub(crate) pre_terminate: PreTerminate,
+    pub(crate) word: word::Word,
+    /// True if the word or the requests of `pre-terminate` have changed since the host last wrote the inventory.
+    pub(crate) has_new_safeguards: bool,
     /// See [`ObjectSetSpec::has_history`].
     pub(crate) has_history: bool,
     pub(crate) completions: completions::Completions,
@@ -122,9 +126,34 @@ impl StoredInventory {
         head.is_some_and(|head| head.resource_version.is_some())
     }
 
+    /// Sets the state of the owner that the safeguards go by. The next save stores it.
+    pub(crate) fn set_word(&mut self, word: word::Word) {
+        self.has_new_safeguards |= self.word != word;
+        self.word = word;
+    }
+
+    /// Returns whether the inventory must be saved although its members are the same. Safeguards alone create none.
+    pub(crate) fn is_unsaved(&self) -> bool {
+        self.completions.is_unsaved
+            || self.receipts.is_unsaved
+            || self.has_new_safeguards && self.exists()
+    }
+
     /// Returns whether the host must [stamp](InventoryStore::stamp) the inventory before it acts on it.
     pub(crate) const fn awaits_stamp(&self) -> bool {
         self.awaits_stamp
+    }
+
+    /// Returns a copy for reading, with the receipts of these members only.
+    pub(super) fn excerpt<'a>(&self, members: impl Iterator<Item = &'a Member>) -> Self {
+        Self {
+            object_set: self.object_set.clone(),
+            owner: self.owner.clone(),
+            configurator_name: self.configurator_name.clone(),
+            receipts: self.receipts.of(members.map(|member| &*member.nonce)),
+            pages: self.pages.iter().take(1).cloned().collect(),
+            ..Self::default()
+        }
     }
 
     /// Returns the uid of the first page. A restore changes it.
@@ -185,6 +214,8 @@ impl InventoryStore {
             termination_policy: String::new(),
             version: 0,
             pre_terminate: PreTerminate::default(),
+            word: word::Word::Unknown,
+            has_new_safeguards: false,
             has_history: false,
             completions: completions::Completions::default(),
             receipts: receipts::Receipts::default(),
@@ -262,6 +293,7 @@ impl InventoryStore {
             stored.pages.push(page);
         }
         let page_count = u32::try_from(stored.pages.len()).unwrap_or(u32::MAX);
+        let last = stored.pages.len().saturating_sub(1);
         // With several pages, write the status later, so that it never describes members that are not stored yet.
         let status = status.filter(|_| page_count == 1).map(|status| &**status);
         for (index, (page, members)) in stored.pages.iter_mut().zip(distributed).enumerate() {
@@ -296,6 +328,9 @@ impl InventoryStore {
                     .filter(|_| is_first)
                     .cloned(),
             };
+            if index == last {
+                stored.word.write(&mut object);
+            }
             stored.completions.write(&mut object);
             stored.receipts.write(&mut object);
             self.annotate_origin(&mut object);
@@ -305,6 +340,7 @@ impl InventoryStore {
         }
         stored.completions.is_unsaved = false;
         stored.receipts.is_unsaved = false;
+        stored.has_new_safeguards = false;
         Ok(())
     }
 

@@ -42,7 +42,7 @@ pub(super) struct Page {
 /// The hashes of a page, without its sequence number and seal.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 struct Content {
-    /// The hash of the members' uids, completions and receipts.
+    /// The hash of the members' uids, completions and receipts, and of the owner's digest.
     uids: u64,
     /// The hash of everything else.
     records: u64,
@@ -320,6 +320,7 @@ impl Content {
                 &uids,
                 super::completions::text_of(metadata),
                 super::receipts::text_of(metadata),
+                super::word::text_of(metadata),
             )),
             records: hash(&*spec),
         };

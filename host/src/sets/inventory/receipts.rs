@@ -36,6 +36,9 @@ pub(crate) struct Receipt {
     pub(crate) template: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) expects: Option<crate::sets::expectations::Expectation>,
+    /// The uid that the member had when `Keep` left it. It is empty if a restore may have changed it. A copy of an earlier release lacks it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) kept: Option<String>,
     /// `None` if the host does not repair the member, or has not seen it match its entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) imprint: Option<crate::sets::imprint::Imprint>,
@@ -75,6 +78,16 @@ impl Receipts {
             self.is_unsaved = true;
         }
         has_changed
+    }
+
+    /// Returns the receipts with these nonces.
+    pub(super) fn of<'a>(&self, nonces: impl Iterator<Item = &'a str>) -> Self {
+        Self {
+            by_nonce: nonces
+                .map(|nonce| (nonce.to_owned(), self.get(nonce)))
+                .collect(),
+            is_unsaved: false,
+        }
     }
 
     /// Forgets the receipts of members that have left the inventory.

@@ -11,9 +11,11 @@ use configurator_core::run::{RunMember, SetOutcome};
 use serde_json::Value;
 
 use super::SetRun;
+use super::last_word::{Question, Reply};
 use crate::sets::abandonment::{self, Abandonment};
 use crate::sets::context::SetContext;
 use crate::sets::faults::failed;
+use crate::sets::inventory::word::Word;
 use crate::sets::live::LiveSet;
 use crate::sets::namespaces::outlive_namespace;
 use crate::sets::outcome::AttemptEnd;
@@ -31,17 +33,36 @@ use crate::telemetry::metrics::MemberCounts;
 /// The interval at which the host retries the cleanup after a Namespace that is gone.
 const CLEANUP_INTERVAL: Duration = Duration::from_secs(20);
 
+/// How far a deletion has come.
+pub(crate) enum Deleting {
+    /// No more progress is possible for now.
+    Ended(SetOutcome),
+    /// The caller must ask the handler, and pass its reply.
+    Asks(Box<Question>),
+}
+
+impl From<SetOutcome> for Deleting {
+    fn from(outcome: SetOutcome) -> Self {
+        Self::Ended(outcome)
+    }
+}
+
 impl SetRun<'_> {
     /// Deletes the members of a deleted owner until no more progress is possible for now. Keeps the members of an owner that still exists,
     /// unless its Configurator is being deleted.
-    pub(crate) async fn delete_members(&self) -> SetOutcome {
+    pub(crate) async fn delete_members(&self, reply: Option<Reply>) -> Deleting {
         let Some(owner) = self.context.run.members().first() else {
-            return SetOutcome::Ready(Vec::new());
+            return SetOutcome::Ready(Vec::new()).into();
         };
-        self.outcome(self.try_delete_members(owner).await)
+        let deleting = self.try_delete_members(owner, reply).await;
+        deleting.unwrap_or_else(|fault| self.outcome(Err(fault)).into())
     }
 
-    async fn try_delete_members(&self, member: &RunMember) -> Result<SetOutcome, Fault> {
+    async fn try_delete_members(
+        &self,
+        member: &RunMember,
+        reply: Option<Reply>,
+    ) -> Result<Deleting, Fault> {
         let SetContext { run, sets, .. } = self.context;
         let live = self.owners.get(member).await?;
         let teardown = run.configurator().teardown();
@@ -53,7 +74,7 @@ impl SetRun<'_> {
             // The owner still exists, but the Configurator no longer selects it.
             Box::pin(self.report_untended(member)).await?;
             sets.forget(&member.uid);
-            return Ok(SetOutcome::Ready(Vec::new()));
+            return Ok(SetOutcome::Ready(Vec::new()).into());
         }
         if !is_alive
             && live
@@ -70,7 +91,7 @@ impl SetRun<'_> {
         {
             // The owner had no set, or someone has released both.
             self.discard_remains(member).await?;
-            return Ok(SetOutcome::Ready(Vec::new()));
+            return Ok(SetOutcome::Ready(Vec::new()).into());
         }
         let is_namespace = run.configurator().has_namespace_sets();
         let stand_in = match is_namespace && live.is_none() {
@@ -79,6 +100,7 @@ impl SetRun<'_> {
         };
         // If the owner no longer exists, use its last observed state.
         let object = live.and_then(|live| serde_json::to_value(live).ok());
+        let exists = object.is_some();
         let object = object.unwrap_or_else(|| member.object.to_value());
         if let Some(reason) = stand_in
             .iter()
@@ -88,13 +110,13 @@ impl SetRun<'_> {
             Abandonment::new(&self.context)
                 .abandon(member, &reason)
                 .await?;
-            return Ok(SetOutcome::Ready(Vec::new()));
+            return Ok(SetOutcome::Ready(Vec::new()).into());
         }
         if is_alive && teardown.is_some_and(|teardown| teardown.keeps_members) {
             Abandonment::new(&self.context)
                 .abandon(member, "its Configurator is being deleted")
                 .await?;
-            return Ok(SetOutcome::Ready(Vec::new()));
+            return Ok(SetOutcome::Ready(Vec::new()).into());
         }
         let owner = inventory_owner(run, member);
         let TakenSet { live, inbox, .. } = sets.take(&member.key, &member.uid);
@@ -109,11 +131,23 @@ impl SetRun<'_> {
             // Save the decision first, because the next host could not make it.
             set.members.retain_all();
             set.stored.pre_terminate = PreTerminate::default();
+            set.stored.set_word(Word::Orphaned);
             self.storage.save(&mut set).await?;
+        }
+        if exists
+            && let Some(question) =
+                Box::pin(self.hear_owner(&mut set, (member, &object), reply)).await?
+        {
+            // The handler may read the members.
+            self.put(set, &inbox, AttemptEnd::Waiting(None));
+            return Ok(Deleting::Asks(Box::new(question)));
         }
         let policy = policy_of(&set.stored.termination_policy, &object);
         let Some(stand_in) = stand_in else {
-            return self.terminate(member, (set, &inbox), &object, policy).await;
+            return Ok(self
+                .terminate(member, (set, &inbox), &object, policy)
+                .await?
+                .into());
         };
         outlive_namespace(&mut set, &stand_in);
         self.storage.save(&mut set).await?;
@@ -126,11 +160,11 @@ impl SetRun<'_> {
                 "its Namespace is gone, and the set was suspended or had the policy DoNotTerminate",
             )
             .await?;
-            return Ok(SetOutcome::Ready(Vec::new()));
+            return Ok(SetOutcome::Ready(Vec::new()).into());
         }
         // Wait instead of failing, so that an annotation on the ObjectSet takes effect soon.
         let retry_at = self.context.clock.now().after(CLEANUP_INTERVAL);
-        Ok(
+        Ok(Deleting::Ended(
             match self
                 .terminate(member, (set, &inbox), &object, policy)
                 .await?
@@ -147,7 +181,7 @@ impl SetRun<'_> {
                 },
                 outcome => outcome,
             },
-        )
+        ))
     }
 
     /// Makes the status of a set say that it is no longer current.
@@ -208,6 +242,7 @@ impl SetRun<'_> {
     ) -> Result<SetOutcome, Fault> {
         let hold = HoldReason::of(object);
         let had_members = !set.members.is_empty();
+        let mut has_running_job = false;
         let preparation = match hold.is_some() || policy == TerminationPolicy::DoNotTerminate {
             true => Preparation::Done,
             false => {
@@ -223,9 +258,14 @@ impl SetRun<'_> {
                     redactor: &redactor,
                     ..self.context
                 };
-                PreTerminator::new(&redacting)
-                    .send(&mut set, object)
-                    .await?
+                let terminator = PreTerminator::new(&redacting);
+                let preparation = terminator.send(&mut set, object).await?;
+                if let Preparation::Done = preparation {
+                    has_running_job =
+                        Box::pin(terminator.end_jobs(&set, (policy, self.context.clock.now())))
+                            .await?;
+                }
+                preparation
             }
         };
         let goal = Goal::Empty(policy, preparation.reason());
@@ -233,8 +273,9 @@ impl SetRun<'_> {
             .execute(&mut set, inbox, goal, hold)
             .await?;
         match preparation {
-            Preparation::Done => {}
-            Preparation::Waiting(_) => {
+            Preparation::Done if !has_running_job || !matches!(outcome, AttemptEnd::Waiting(_)) => {
+            }
+            Preparation::Done | Preparation::Waiting(_) => {
                 outcome = AttemptEnd::Waiting(Some(self.context.clock.now().after(POLL_INTERVAL)))
             }
             Preparation::Failed(failure) => {

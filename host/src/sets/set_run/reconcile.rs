@@ -25,6 +25,7 @@ use crate::sets::context::SetContext;
 use crate::sets::digests::Digests;
 use crate::sets::faults::{failed, invalid, unsupported};
 use crate::sets::idle::CompletedInputs;
+use crate::sets::inventory::word::Word;
 use crate::sets::live::CompiledSet;
 use crate::sets::member_reads::MemberReader;
 use crate::sets::outcome::AttemptEnd;
@@ -126,7 +127,9 @@ impl SetRun<'_> {
         }
         let policy = policy_of(&termination, &object);
         let hold = HoldReason::of(&object);
+        let word = Word::of(key, &object);
         let completed = CompletedInputs {
+            word: word.clone(),
             digest: digests.all.clone(),
             termination_policy: termination.clone(),
             policy,
@@ -140,6 +143,7 @@ impl SetRun<'_> {
         {
             return Ok(SetOutcome::Ready(Vec::new()));
         }
+        sets.surroundings.listed().await;
         if self.owners.is_namespace_ending(member).await? {
             return Ok(SetOutcome::Waiting { wake_at: None });
         }
@@ -206,6 +210,21 @@ impl SetRun<'_> {
                 self.storage.save(&mut set).await?;
             }
         }
+        if !request.is_partial {
+            let requests = &request.set.pre_terminate;
+            let is_new = PreTerminator::new(&self.context)
+                .store(&mut set, requests)
+                .await?;
+            // Otherwise, the first member brings the requests into the inventory.
+            if is_new && request.set.entries.is_empty() {
+                self.storage.save(&mut set).await?;
+            }
+        }
+        set.note_unseen(&run.member_reads().got);
+        if hold.is_none() && !request.is_partial {
+            let has_changed = super::last_word::has_changed(&set, &object, &word);
+            self.retain_dropped_volumes(&mut set, (&object, has_changed), None);
+        }
         let Some(desired) = &set.desired else {
             return Err(unsupported("the set has no entries"));
         };
@@ -232,6 +251,11 @@ impl SetRun<'_> {
         set.retry_unserved_kinds();
         set.retry_jobs(sets.retried_at());
         set.completed = None;
+        // A set on hold does not record its entries.
+        if hold.is_none() {
+            set.stored.set_word(word);
+            sets.set_heard(&member.uid);
+        }
         let mut redactor = self.context.redactor.clone();
         if let (Some(stored), Some(_)) = (&history, &restored) {
             Arc::make_mut(&mut redactor).learn_needles(stored.history.secrets());
@@ -244,15 +268,14 @@ impl SetRun<'_> {
         let outcome = Attempt::new(&redacting)
             .execute(&mut set, &inbox, goal, hold)
             .await?;
+        // No watch reports when a kind becomes served, and only another call shows the handler an object that has appeared.
         let has_unserved_kind = set.has_unserved_kind();
+        let needs_retry = has_unserved_kind || set.has_unseen_object();
 
-        if let (AttemptEnd::Complete, false) = (&outcome, request.is_partial) {
-            PreTerminator::new(&self.context)
-                .store(&mut set, &request.set.pre_terminate)
-                .await?;
-            if let Some(history) = &mut history {
-                self.histories.update(history, History::mark_ready).await?;
-            }
+        if let (AttemptEnd::Complete, false, Some(history)) =
+            (&outcome, request.is_partial, &mut history)
+        {
+            self.histories.update(history, History::mark_ready).await?;
         }
         let results = match (&outcome, request.needs_results) {
             (AttemptEnd::Complete, true) => MemberReader::new(&self.context).results(&set).await?,
@@ -272,8 +295,7 @@ impl SetRun<'_> {
                     wake_at: wake_at.into_iter().chain(retry_at).min(),
                 }
             }
-            // No watch reports when a kind becomes served, so the run must retry.
-            AttemptEnd::Failed(fault) if has_unserved_kind => failed(fault, Reaction::Restart),
+            AttemptEnd::Failed(fault) if needs_retry => failed(fault, Reaction::Restart),
             AttemptEnd::Failed(fault) => failed(fault, Reaction::Fail),
         })
     }

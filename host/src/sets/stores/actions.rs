@@ -80,7 +80,7 @@ impl MemberActions<'_> {
                 });
                 self.replace_mark(&mut stored, mark).await
             }
-            PreparedStep::Release => self.replace_mark(&mut stored, None).await,
+            PreparedStep::Release(_) => self.replace_mark(&mut stored, None).await,
         };
         match outcome {
             Ok(Some(outcome)) => return Ok(outcome),

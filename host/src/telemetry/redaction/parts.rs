@@ -32,9 +32,10 @@ fn has_lines(secret: &str) -> bool {
 /// Returns the parts of a secret that the host removes from a place.
 ///
 /// Programs read the other places than messages, and need what a secret shares with public data, such as a certificate or a host name.
-/// The lines of a private key, a named password and a secret that is one token are never public.
+/// The lines of a private key, a named password, a secret that is one token and the lines of a list of codes are never public.
 pub(super) fn parts_of(secret: &str, place: Reach) -> Vec<Part<'_>> {
     let (mut parts, mut is_in_key, has_lines) = (Vec::new(), false, has_lines(secret));
+    let is_list = place == Reach::Statuses && !secret.contains("-----BEGIN");
     for line in secret.split(LINE_ENDS).map(trimmed) {
         let is_boundary = line.contains("-----");
         if is_boundary {
@@ -43,7 +44,8 @@ pub(super) fn parts_of(secret: &str, place: Reach) -> Vec<Part<'_>> {
         if place <= Reach::Statuses {
             parts.extend(passwords_of(line).map(Part::Line));
         }
-        let counts = place == Reach::Messages || is_in_key && !is_boundary;
+        let counts =
+            place == Reach::Messages || is_in_key && !is_boundary || is_list && is_code(line);
         if !counts || line.len() < MIN_LENGTH {
             continue;
         }
@@ -72,6 +74,11 @@ pub(super) fn parts_of(secret: &str, place: Reach) -> Vec<Part<'_>> {
 
 fn is_odd(text: &str) -> bool {
     odd_parts(text).next().is_some()
+}
+
+/// Returns whether a line is one random word, such as a recovery code. A host name has dots.
+fn is_code(line: &str) -> bool {
+    is_token(line) && !line.contains('.') && is_odd(line)
 }
 
 /// Returns whether a text is one token. That may have segments, and padding.

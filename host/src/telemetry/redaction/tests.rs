@@ -219,6 +219,16 @@ fn a_password_that_a_handler_has_parsed_out_of_a_secret_is_hidden() {
 }
 
 #[test]
+fn a_status_loses_the_codes_of_a_list_and_keeps_its_other_lines() {
+    let redactor = knowing(json!(
+        "Zq1aaBc7Ux\r\nproduction\r\ndb-7f9c8d.example.com\r\n"
+    ));
+    let lines = |first| json!([first, "production", "db-7f9c8d.example.com"]);
+    let shown = redactor.value(Reach::Statuses, lines("Zq1aaBc7Ux"), "");
+    assert_eq!(shown, lines(REDACTED));
+}
+
+#[test]
 fn a_password_is_hidden_at_any_place_of_its_line() {
     for (secret, password) in [
         ("host=db password=Zx7Tb81m sslmode=require", "Zx7Tb81m"),

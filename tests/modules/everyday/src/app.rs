@@ -14,6 +14,8 @@ use serde_json::{Value, json};
 #[derive(Deserialize)]
 pub struct App {
     metadata: Metadata,
+    /// A ledger keeps no spec for the cleanup.
+    #[serde(default)]
     spec: Spec,
 }
 

@@ -38,7 +38,7 @@ async fn start(refusal: Arc<AtomicU16>) -> Result<World> {
     let spec = json!({
         "watch": {"apiVersion": "v1", "kind": "ConfigMap", "labelSelector": {"matchLabels": {"role": "owner"}}},
         "module": {"file": "scripted.wasm"}, "sets": {}, "chain": {"phases": [{"name": "root"}]}, "parameters": {"root": {"desiredAt": "/data/set"}},
-        "capabilities": {"kubernetes": [rule("apps", "deployments"), rule("", "configmaps")]},
+        "capabilities": {"kubernetes": [rule("apps", "deployments"), rule("batch", "cronjobs"), rule("", "configmaps")]},
     });
     world.apply(&json!({"apiVersion": "configurator.dev/v1alpha1", "kind": "ClusterConfigurator", "metadata": {"name": "scripted"}, "spec": spec})).await?;
     Ok(world)
@@ -56,8 +56,13 @@ async fn declare(
         spec["template"]["metadata"]["annotations"]["workloads.configurator.dev/behavior"] =
             "unready".into();
     }
+    let web = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec});
+    declare_workload(world, web, settings).await
+}
+
+async fn declare_workload(world: &World, workload: Value, settings: &str) -> Result<()> {
     let set = json!({"entries": [
-        {"name": "web", "object": {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec}},
+        {"name": "web", "object": workload},
         {"name": "settings", "object": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": settings}}},
     ]});
     let metadata = json!({"namespace": "default", "name": "owner", "labels": {"role": "owner"}});
@@ -174,5 +179,30 @@ async fn a_failed_list_holds_a_prune_and_a_forbidden_one_names_its_rule() -> Res
             .iter()
             .any(|event| event.data["reason"] == "DrainUnchecked")
     );
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_a_job_from_before_the_change_of_its_cron_job_holds_a_prune() -> Result<()> {
+    let world = start(Arc::default()).await?;
+    let nightly = |image| {
+        let mut template = template("1s", image);
+        template["spec"]["restartPolicy"] = "Never".into();
+        template["metadata"]["annotations"]["workloads.configurator.dev/behavior"] = "hang".into();
+        let spec =
+            json!({"schedule": "*/2 * * * *", "jobTemplate": {"spec": {"template": template}}});
+        json!({"apiVersion": "batch/v1", "kind": "CronJob", "metadata": {"name": "nightly"}, "spec": spec})
+    };
+    declare_workload(&world, nightly("v1"), "old").await?;
+    sleep(Duration::from_secs(120)).await;
+    let jobs = world.objects("batch/v1", "Job", "default").await?;
+    let first = jobs.list(&ListParams::default()).await?.items[0].name_any();
+    declare_workload(&world, nightly("v2"), "new").await?;
+    sleep(Duration::from_secs(120)).await;
+    assert_eq!(state(&world).await?, (true, 0, "Progressing".into()));
+    jobs.delete(&first, &DeleteParams::background()).await?;
+    sleep(Duration::from_secs(31)).await;
+    assert_eq!(jobs.list(&ListParams::default()).await?.items.len(), 1);
+    assert_eq!(state(&world).await?, (false, 0, "Ready".into()));
     Ok(())
 }

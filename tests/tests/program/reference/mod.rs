@@ -3,6 +3,7 @@
 mod fields;
 mod kinds;
 mod pages;
+mod records;
 mod sdks;
 mod settings;
 

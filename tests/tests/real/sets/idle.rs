@@ -46,8 +46,9 @@ on_both!(
         let (runs, requests) = count();
         scene.annotate("web", "touched", Some("yes")).await?;
         scene.until_runs(runs).await?;
+        // The inventory records the owner's new digest.
+        scene.until_idle(1).await?;
         assert_eq!(scene.world.metric_sum("configurator_requests_total", ""), requests);
-        assert_eq!(scene.world.metric_sum("configurator_idle_sets", ""), 1);
 
         // Another client's label is not drift, but the host must check the entry to know that.
         let (runs, requests) = count();

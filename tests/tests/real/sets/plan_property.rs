@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, ensure};
 use configurator_core::backoff::mix;
-use configurator_core::desired::marks;
+use configurator_core::desired::{marks, released};
 use configurator_host::preview::{ChangeAction, Preview, PreviewRequest, Subject};
 use configurator_tiers::{cases, seed};
 use kube::ResourceExt as _;
@@ -117,6 +117,7 @@ fn flatten(path: String, value: &Value, leaves: &mut BTreeMap<String, Value>) {
 fn contents(snapshot: &Snapshot) -> BTreeMap<String, BTreeMap<String, Value>> {
     let content = |(name, mut object): (String, Value)| {
         marks::remove(&mut object);
+        released::remove_sealed(&mut object);
         object["metadata"]
             .as_object_mut()
             .unwrap()

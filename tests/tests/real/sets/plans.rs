@@ -59,10 +59,10 @@ async fn check_order(scene: Scene) -> Result<()> {
               adopt   ConfigMap NS/free (entry "free"; approximate: it follows another write to the object)
               delete  ConfigMap NS/frozen (entry "frozen" changes an immutable field)
               create  ConfigMap NS/frozen (entry "frozen"; approximate: it follows another write to the object)
+              release ConfigMap NS/kept (the set no longer has its entry)
               wait    ConfigMap NS/slow (it must become ready)
               update  ConfigMap NS/a (entry "a")
                         /data/text: "1" → "2"
-              release ConfigMap NS/kept (the set no longer has its entry)
               delete  ConfigMap NS/old (the set no longer has its entry)
             Plan for 1 owner: 2 to create, 1 to update, 1 to adopt, 2 to delete, 1 to release.
         "#]])

@@ -89,7 +89,7 @@ on_both!(
         scene.until_state("web", "Ready").await?;
         scene.delete_owner("web").await?;
         let failure = scene.failure("web").await?;
-        for part in ["request \"backup\"", "object \"last\"", "no room", "delete it", "skip-pre-terminate=true"] {
+        for part in ["request \"backup\"", "object \"last\"", "no room", "delete that object", "skip-pre-terminate=true"] {
             assert!(failure.contains(part), "{failure}");
         }
         scene.annotate("web", "configurator.dev/skip-pre-terminate", Some("true")).await?;
@@ -99,8 +99,8 @@ on_both!(
 );
 
 on_both!(
-    /// A set's pre-terminate requests take effect once the set is ready. Until then, the host uses those of the previous set.
-    the_requests_of_the_newest_ready_set_apply,
+    /// A set's pre-terminate requests take effect whether or not the set is ready.
+    the_requests_of_the_newest_set_apply,
     async |scene: Scene| {
         let unready = json!({"entries": [{
             "name": "b", "readyWhen": "false",
@@ -113,14 +113,15 @@ on_both!(
         scene.until_reason("never", "false is false").await?;
         scene.delete_owner("never").await?;
         scene.until_gone("never").await?;
-        assert!(scene.config_map("two").await?.is_none());
+        assert!(scene.config_map("two").await?.is_some());
+        scene.delete_owner("two").await?;
 
         scene.owner_of_set("web", unready).await?;
         scene.until_reason("web", "false is false").await?;
         scene.delete_owner("web").await?;
         scene.until_gone("web").await?;
-        assert!(scene.config_map("one").await?.is_some());
-        assert!(scene.config_map("two").await?.is_none());
+        assert!(scene.config_map("one").await?.is_none());
+        assert!(scene.config_map("two").await?.is_some());
         scene.world.stop().await
     }
 );

@@ -35,7 +35,8 @@ on_both!(
         let kept = scene.config_map("a").await?.unwrap();
         assert_eq!(kept["data"], json!({"text": "1"}));
         assert_eq!(kept["metadata"]["labels"], serde_json::Value::Null);
-        assert_eq!(kept["metadata"]["annotations"], serde_json::Value::Null);
+        let annotations = kept["metadata"]["annotations"].as_object().unwrap();
+        assert_eq!(Vec::from_iter(annotations.keys()), ["configurator.dev/released"]);
         scene.world.stop().await
     }
 );

@@ -2,6 +2,8 @@
 
 use anyhow::Result;
 use configurator_core::layers::Write;
+use configurator_host::shards::{Sharding, strangers};
+use configurator_host::sinks::configstore::EmbeddedConfigStore;
 use configurator_tests::machine::definition;
 use configurator_tests::recording_config_store::RecordingConfigStore;
 use configurator_tests::world::{apply, until};
@@ -108,5 +110,54 @@ async fn every_bookkeeping_transaction_carries_a_fence() -> Result<()> {
         .filter(|write| !matches!(write, Write::Put(key, _) if key.starts_with("fences/")))
         .collect();
     assert_eq!(unfenced, []);
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_host_that_is_fenced_out_acquires_its_shard_again() -> Result<()> {
+    let mut store = None;
+    let mut fleet = Fleet::open(1)
+        .await?
+        .with_config_store(|inner| store.insert(inner).clone());
+    let store = store.unwrap();
+    fleet.join("a").await?;
+    fleet.until_balanced().await?;
+    let (key, _) = store.scan("fences/").await?.remove(0);
+    store
+        .write(
+            vec![Write::Put(key.clone(), "9 stranger-00000001 0".into())],
+            &[],
+        )
+        .await?;
+    fleet.create_objects(2).await?;
+    fleet.until_done().await?;
+    assert!(store.get(&key).await?.unwrap().starts_with("10 a-"));
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_host_finds_a_live_one_with_its_store_and_other_leases() -> Result<()> {
+    let mut store = None;
+    let mut fleet = Fleet::open(2)
+        .await?
+        .with_config_store(|inner| store.insert(inner).clone());
+    let (store, client) = (store.unwrap(), fleet.client());
+    fleet.join("a").await?;
+    fleet.until_balanced().await?;
+    let [here, elsewhere] = ["default", "elsewhere"].map(|namespace| Sharding::new(namespace, "b"));
+    let found = strangers::find(&client, &*store, &elsewhere).await.unwrap();
+    assert!(
+        found
+            .to_string()
+            .contains("set sharding.namespace to default"),
+        "{found}"
+    );
+    assert_eq!(strangers::find(&client, &*store, &here).await, None);
+    assert_eq!(
+        strangers::find(&client, &EmbeddedConfigStore::memory(), &elsewhere).await,
+        None
+    );
+    fleet.kill("a").await?;
+    assert_eq!(strangers::find(&client, &*store, &elsewhere).await, None);
     Ok(())
 }

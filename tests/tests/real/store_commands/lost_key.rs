@@ -165,7 +165,7 @@ async fn a_change_after_the_review_gets_no_seal() -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lost_pre_terminate_requests_block_a_deletion_until_they_are_stored_or_skipped()
 -> Result<()> {
-    for is_deleted_first in [true, false] {
+    for (is_deleted_first, has_no_answer) in [(true, true), (true, false), (false, false)] {
         let (servers, world, workload) = set_up().await?;
         let entry = json!({"name": "data", "object": config_map("data", json!({"a": "1"}))});
         let backup = json!({"name": "backup", "apply": config_map("backup", json!({}))});
@@ -174,12 +174,17 @@ async fn lost_pre_terminate_requests_block_a_deletion_until_they_are_stored_or_s
             .await?;
         workload.until_reported("\"preTerminate\"", 1).await?;
         lose_key(&servers, world).await?;
+        if has_no_answer {
+            workload
+                .patch("books", json!({"data": {"set": "broken"}}))
+                .await?;
+        }
         if is_deleted_first {
             workload.delete_owner().await?;
         }
         reseal(&servers).await?;
         let world = start(&servers).await?;
-        if is_deleted_first {
+        if has_no_answer {
             workload
                 .until_reported("were lost with the state key", 1)
                 .await?;
@@ -190,7 +195,7 @@ async fn lost_pre_terminate_requests_block_a_deletion_until_they_are_stored_or_s
                     json!({"metadata": {"annotations": {SKIP_PRE_TERMINATE: "true"}}}),
                 )
                 .await?;
-        } else {
+        } else if !is_deleted_first {
             world
                 .until("the requests are stored", || async {
                     Ok(workload.object_sets().await?[0].spec.pre_terminate != "lost")
@@ -199,7 +204,7 @@ async fn lost_pre_terminate_requests_block_a_deletion_until_they_are_stored_or_s
             workload.delete_owner().await?;
         }
         workload.until_exists("data", false).await?;
-        assert_eq!(workload.get("backup").await?.is_null(), is_deleted_first);
+        assert_eq!(workload.get("backup").await?.is_null(), has_no_answer);
         world.stop().await?;
     }
     Ok(())

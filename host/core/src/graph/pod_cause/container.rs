@@ -16,6 +16,8 @@ const EXPLAINED: [&str; 1] = ["CreateContainerConfigError"];
 const STARTING: [&str; 3] = ["", "ContainerCreating", "PodInitializing"];
 /// The reasons of a container that has ended before its program ran.
 const NOT_STARTED: [&str; 2] = ["StartError", "ContainerCannotRun"];
+/// The exit codes of a program that obeys SIGTERM, or dies of SIGKILL or SIGTERM.
+const STOPPED: [i64; 3] = [0, 137, 143];
 
 /// Returns the status and the spec of each container, in the order in which they start.
 pub(super) fn containers(pod: &Value) -> impl Iterator<Item = Container<'_>> {
@@ -132,12 +134,27 @@ impl<'a> Container<'a> {
                 return Some(self.start_error(text(ended, "/message")));
             }
             "OOMKilled" => " (OOMKilled)",
+            _ if STOPPED.contains(&code) => self.stopper(),
             _ => "",
         };
         Some((
             reason,
             format!("has the container {name}, which exits with code {code}{killed}"),
         ))
+    }
+
+    /// Names a check whose failure makes the kubelet stop the container. The status shows only the end.
+    fn stopper(self) -> &'static str {
+        let has = |pointer: &str| field::at(self.spec, pointer).is_some();
+        match (
+            has("/livenessProbe") || has("/startupProbe"),
+            has("/lifecycle/postStart"),
+        ) {
+            (true, true) => ", perhaps because a probe or its postStart hook fails",
+            (true, false) => ", perhaps because its liveness or startup probe fails",
+            (false, true) => ", perhaps because its postStart hook fails",
+            (false, false) => "",
+        }
     }
 
     /// Describes the error of a runtime. Names the program as the spec has it, without the values of its variables.

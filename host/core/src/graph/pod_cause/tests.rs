@@ -205,3 +205,24 @@ fn a_pod_that_has_ended_or_is_leaving_is_a_cause_only_if_its_workload_waits_for_
         );
     }
 }
+
+#[test]
+fn a_stop_by_the_kubelet_and_a_readiness_gate_have_their_causes() {
+    let stopped = |code: i32, check: &str| {
+        let status = json!({"name": "app", "state": {"waiting": {"reason": "CrashLoopBackOff"}}, "lastState": {"terminated": {"exitCode": code}}});
+        json!({"spec": {"containers": [{"name": "app", check: {"postStart": {}}}]}, "status": {"containerStatuses": [status]}})
+    };
+    let gated = json!({"spec": {"readinessGates": [{"conditionType": "example.com/lb"}]}, "status": {"conditions": [{"type": "ContainersReady", "status": "True"}]}});
+    for (pod, end) in [
+        (
+            stopped(0, "livenessProbe"),
+            "liveness or startup probe fails",
+        ),
+        (stopped(137, "lifecycle"), "its postStart hook fails"),
+        (stopped(1, "livenessProbe"), "exits with code 1"),
+        (gated, "waits for its readiness gate example.com/lb"),
+    ] {
+        let cause = cause(&Value::Null, &[pod]).unwrap();
+        assert!(cause.ends_with(end), "{cause}");
+    }
+}

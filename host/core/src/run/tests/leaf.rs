@@ -111,7 +111,7 @@ fn a_leaf_may_request_another_entry() {
           node
           value
         succeeded
-        Again(Some(5s)) Some(4)
+        Again(Some(4s)) Some(4)
         results ["node", "value"]
     "#]],
     );

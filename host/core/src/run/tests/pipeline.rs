@@ -255,7 +255,7 @@ fn an_early_stop_keeps_the_plan_and_a_delayed_requeue() {
         write (attempt 1)
         succeeded
     "#]]);
-    assert_eq!(harness.run.requeue_at(), Some(at(32_000)));
+    assert_eq!(harness.run.requeue_at(), Some(at(30_000)));
 }
 
 #[test]
@@ -270,8 +270,8 @@ fn a_stop_in_the_last_step_does_not_make_the_set_partial() {
 
 #[test]
 fn the_shortest_requeue_delay_wins_and_is_at_least_a_second() {
-    // The pipeline ends after three seconds.
-    for (shortest, due) in [(5, 8_000), (0, 4_000)] {
+    // The pipeline ends after three seconds. A delay counts from the time that the handlers saw.
+    for (shortest, due) in [(5, 5_000), (0, 4_000)] {
         let mut harness = harness([
             output_with_requeue(30),
             output_with_requeue(shortest),
@@ -425,7 +425,8 @@ fn a_leaf_ends_with_the_merged_outcome() {
     let Some((EntryResult::Output(output), _)) = harness.run.take_entry_result() else {
         panic!("{}", harness.text)
     };
-    let after = Some(Duration::from_secs(30));
+    // The three handlers have used three of the 30 seconds.
+    let after = Some(Duration::from_secs(27));
     assert_eq!(output.outcome, Outcome::Wait(Wake { after, ..wake }));
 }
 

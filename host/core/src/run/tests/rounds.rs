@@ -194,7 +194,7 @@ fn a_single_handler_requeues_with_a_delay_except_in_a_deletion() {
     let delay = Some(Duration::from_secs(30));
     let mut harness = Harness::new(phases(&["root"]), &["a"], again(delay));
     assert_eq!(harness.run_to_end(), Finish::Succeeded);
-    assert_eq!(harness.run.requeue_at(), Some(at(31_000)));
+    assert_eq!(harness.run.requeue_at(), Some(at(30_000)));
     check_fails(
         Harness::new(phases(&["root"]), &["a"], again(None)),
         "with a delay",

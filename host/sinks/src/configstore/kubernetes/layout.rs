@@ -3,6 +3,7 @@
 //! Keys that the host changes together share a record, so that one write of one object changes them all.
 
 use configurator_core::partition::{NAMESPACES, strip_partition};
+use configurator_core::records::Family;
 
 use crate::configstore::{is_host_key, is_host_record};
 
@@ -23,14 +24,17 @@ pub(super) fn record_of(key: &str) -> String {
 
 /// Returns the id of the record that holds all keys of one family, Configurator and object.
 fn shared_record_of(key: &str) -> Option<String> {
-    let mut segments = key.split('/');
-    let family = match segments.next()? {
-        "revisions" | "states" => "revisions",
-        family @ ("effects" | "modules" | "sets") => family,
-        _ => return None,
-    };
+    let (prefix, rest) = shared_prefix_of(key)?;
+    let mut segments = rest.split('/');
     let (configurator, uid) = (segments.next()?, segments.next()?);
-    (!uid.is_empty()).then(|| format!("{family}/{configurator}/{uid}"))
+    (!uid.is_empty()).then(|| format!("{prefix}{configurator}/{uid}"))
+}
+
+/// Returns the prefix of the shared records of a key's family, and the rest of the key.
+fn shared_prefix_of(key: &str) -> Option<(&'static str, &str)> {
+    let family = Family::of(key)?;
+    let rest = key.strip_prefix(family.prefix())?;
+    Some((family.row().stored_with?.prefix(), rest))
 }
 
 /// Returns the records for a prefix of keys. A uid at the end of the prefix counts as complete.
@@ -38,8 +42,8 @@ pub(super) fn span_of(prefix: &str) -> Span {
     let relative = strip_partition(prefix);
     if let Some(id) = shared_record_of(prefix) {
         Span::One(id)
-    } else if let Some(rest) = prefix.strip_prefix("states/") {
-        Span::Many(format!("revisions/{rest}"))
+    } else if let Some((shared, rest)) = shared_prefix_of(prefix) {
+        Span::Many(format!("{shared}{rest}"))
     } else if !prefix.contains('/') {
         Span::Many(String::new())
     } else if is_host_record(prefix) || !relative.contains('/') || relative.starts_with(NAMESPACES)
@@ -52,9 +56,11 @@ pub(super) fn span_of(prefix: &str) -> Span {
 
 /// Returns whether the handlers' store may have keys with this prefix.
 pub(super) fn reaches_handlers(prefix: &str) -> bool {
-    !is_host_key(prefix) || is_fence(prefix) || strip_partition(prefix).starts_with("members/")
+    !is_host_key(prefix)
+        || is_fence(prefix)
+        || Family::of(strip_partition(prefix)) == Some(Family::Members)
 }
 
 pub(super) fn is_fence(key: &str) -> bool {
-    key.starts_with("fences/")
+    Family::of(key) == Some(Family::Fences)
 }

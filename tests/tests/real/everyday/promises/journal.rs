@@ -170,6 +170,10 @@ impl RunObserver for Witness {
     fn after_call(&self, run: &Run, call: &Call, result: &Result<HandlerOutput, CallFault>) {
         let Self { journal, host, .. } = self;
         journal.lock().cleanups += usize::from(call.handler == "clean");
+        // An inquiry is a part of a deletion, and has no effect.
+        if run.is_inquiry() {
+            return;
+        }
         let is_first = call.handler != "write" && call.input.last.is_none();
         for member in run.members() {
             let name = member.key.name.to_string();

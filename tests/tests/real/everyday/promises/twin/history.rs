@@ -83,7 +83,7 @@ impl History {
         let (mut live, mut created) = (BTreeMap::<usize, usize>::new(), 0);
         while steps.len() < STEPS {
             let interruption =
-                (!steps.is_empty() && !dice.one_in(4)).then(|| Interruption::draw(dice));
+                (!steps.is_empty() && !dice.one_in(4)).then(|| Interruption::draw(dice, operator));
             let length = match interruption {
                 None | Some(Interruption::HandOver | Interruption::Restore(_)) => 1,
                 Some(_) => 1 + dice.below(3),
@@ -175,13 +175,18 @@ impl Act {
 }
 
 impl Interruption {
-    fn draw(dice: &Dice) -> Self {
+    fn draw(dice: &Dice, operator: Operator) -> Self {
         dice.pick(&[
             Self::Stop,
             Self::Kill(dice.pick(&[5, 15, 30, 60, 120, 22_000, 23_000])),
             Self::Suspension,
             Self::Outage,
-            Self::Uninstall,
+            // Only sets have `Keep`.
+            if operator.has_set {
+                Self::Uninstall
+            } else {
+                Self::Stop
+            },
             Self::HandOver,
             Self::Restore(dice.one_in(2)),
         ])

@@ -18,7 +18,15 @@ use super::{Verdict, replay};
 
 #[test]
 fn an_interruption_changes_nothing() -> Result<()> {
-    replay::check_promises(configurator_tiers::seeds(4, 300), play_seed)
+    let seeds = configurator_tiers::seeds(4, 300);
+    replay::check_promises(seeds.start..seeds.start.midpoint(seeds.end), play_seed)
+}
+
+/// The second half of the seeds, for a second core.
+#[test]
+fn an_interruption_changes_nothing_in_further_histories() -> Result<()> {
+    let seeds = configurator_tiers::seeds(4, 300);
+    replay::check_promises(seeds.start.midpoint(seeds.end)..seeds.end, play_seed)
 }
 
 fn play_seed(seed: u64) -> Result<Verdict> {

@@ -516,10 +516,10 @@ impl Snapshot {
         let names = BTreeSet::from_iter(self.0.keys().chain(twin.0.keys()));
         names.into_iter().find_map(|name| {
             let (found, mut expected) = (self.0.get(name).cloned(), twin.0.get(name).cloned());
-            // A row of the table: a restored object has lived through the latest tick.
+            // A row of the table: a restore hides how old an object is.
             if let (Some(found), Some(expected)) = (&found, &mut expected)
                 && history.is_restored_after(step)
-                && expected["tick"] == ""
+                && (expected["tick"] == "" || found["tick"] == "" && !history.operator.has_set)
             {
                 expected["tick"] = found["tick"].clone();
             }
