@@ -35,8 +35,9 @@ use std::time::Duration;
 
 use configurator_core::ceiling::Ceiling;
 use configurator_core::configurator::{Configurator, DeletionDetection};
+use configurator_core::parking::Server;
 use configurator_core::queue::{Queue, Ticket};
-use configurator_core::request::ObjectRef;
+use configurator_core::request::{ObjectRef, SinkName};
 use configurator_core::time::Timestamp;
 use futures::future::BoxFuture;
 use futures::stream::{BoxStream, FuturesUnordered};
@@ -322,9 +323,17 @@ impl Worker {
     fn on_availability(&mut self) {
         let before = self.parked();
         let unavailable = self.signals.unavailable();
+        let api = Server::main(SinkName::Kubernetes);
+        let is_blind =
+            unavailable.contains_key(&api) || self.queue.unavailable().contains_key(&api);
         let now = self.now();
         let actions = self.queue.set_unavailable(unavailable, now);
         let parked = self.parked();
+        if let Some(sets) = &self.parts.context.sets
+            && (is_blind || !before.is_empty())
+        {
+            sets.continuity.retain(|_| false);
+        }
         self.failures
             .retain_refusals(|sink| parked.contains_key(sink) || !before.contains_key(sink));
         self.execute(actions);

@@ -13,13 +13,13 @@ use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::Api;
-use kube::api::{ApiResource, ListParams};
+use kube::api::ListParams;
 
 use crate::cluster::faults::fault_of;
 use crate::declaration::schedule_past;
 use crate::host_context::HostContext;
 use crate::objects;
-use crate::resource::{ClusterConfigurator, Configurator};
+use crate::resource::kind_of;
 use crate::sets::kept;
 use crate::shards::{Permit, Shards};
 
@@ -77,10 +77,7 @@ impl Home {
 
 /// The roles of a host let it list Configurators, but not get one.
 async fn has_schedule(host: &HostContext, key: &ObjectRef) -> kube::Result<bool> {
-    let kind = match key.namespace.is_empty() {
-        true => ApiResource::erase::<ClusterConfigurator>(&()),
-        false => ApiResource::erase::<Configurator>(&()),
-    };
+    let kind = kind_of(key);
     let named = ListParams::default().fields(&format!("metadata.name={}", key.name));
     let api = objects::api_for(host.client.clone(), &kind, &key.namespace);
     let found = api.list(&named).await?;

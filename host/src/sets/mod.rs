@@ -15,6 +15,7 @@ mod compile;
 mod containers;
 mod contents;
 mod context;
+mod continuity;
 mod corrections;
 mod digests;
 mod drains;

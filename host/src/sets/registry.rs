@@ -20,6 +20,7 @@ use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value;
 use tokio::sync::Notify;
 
+use super::continuity::Continuity;
 use super::idle::{CompletedInputs, IdleSet};
 use super::inventory::{InventoryStore, LoadedInventory};
 use super::kinds::ServedKinds;
@@ -49,8 +50,7 @@ pub(crate) struct Sets {
     pub(super) stores: Stores,
     pub(super) cache: Option<MemberCache>,
     pub(super) surroundings: Surroundings,
-    /// See [`note_interruption`](Self::note_interruption).
-    is_interrupted: AtomicBool,
+    pub(crate) continuity: Continuity,
     pub(super) pod_causes: super::pod_causes::PodCauses,
     /// True if every event of a member object needs a run, even if no plan depends on it.
     reports_every_change: AtomicBool,
@@ -245,7 +245,7 @@ impl Sets {
             stores,
             metrics,
             surroundings,
-            is_interrupted: AtomicBool::new(false),
+            continuity: Continuity::default(),
             cache: None,
             pod_causes: Default::default(),
             reports_every_change: AtomicBool::new(reports_every_change),
@@ -273,16 +273,6 @@ impl Sets {
 
     pub(crate) fn reports_every_change(&self) -> bool {
         self.reports_every_change.load(Ordering::SeqCst)
-    }
-
-    /// Notes that an input of the handlers may have changed while nobody ran them, as after a stop, a suspension or a hand-over.
-    pub(crate) fn note_interruption(&self) {
-        self.is_interrupted.store(true, Ordering::SeqCst);
-    }
-
-    /// Returns whether the handler may have missed a state of an owner's inputs.
-    pub(super) fn may_have_missed(&self, uid: &str) -> bool {
-        self.is_interrupted.load(Ordering::SeqCst) && !self.is_heard(uid)
     }
 
     /// Keeps the facts about owners in a worker's records. Caches members and inventories, if there is a budget for them.
@@ -581,6 +571,7 @@ impl Sets {
 
     /// Forgets the set of an owner. The host reloads the set when a run needs it.
     pub(crate) fn forget(&self, uid: &str) {
+        self.continuity.interrupt(uid);
         self.facts
             .update(uid, |facts| facts.lacks_inventory = false);
         let mut state = self.state();

@@ -18,14 +18,10 @@ pub(super) fn shows_pods(key: &MemberKey) -> bool {
     pods::is_workload(key) && !matches!(key.group_kind().1, "CronJob" | "ReplicationController")
 }
 
-pub(super) fn resource_of(workload: &MemberKey) -> ApiResource {
-    let (group, kind) = workload.group_kind();
-    ApiResource::from_gvk(&GroupVersionKind::gvk(group, "v1", kind))
-}
-
 /// Returns a workload, or `None` if it is gone.
 pub(super) async fn get_workload(client: &Client, key: &MemberKey) -> kube::Result<Option<Value>> {
-    let resource = resource_of(key);
+    let (group, kind) = key.group_kind();
+    let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, "v1", kind));
     objects::get_json(
         &objects::api_for(client.clone(), &resource, key.namespace()),
         key.name(),

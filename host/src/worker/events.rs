@@ -302,10 +302,6 @@ impl Worker {
             WorkerEvent::Cache => self.on_dependencies(),
             WorkerEvent::Shards => {
                 if let Some(claim) = self.parts.claim.clone() {
-                    let has_gained = !claim.held().is_subset(&self.held_shards);
-                    if let Some(sets) = self.parts.context.sets.as_ref().filter(|_| has_gained) {
-                        sets.note_interruption();
-                    }
                     self.sync_shards(&claim);
                     // List the Commands again, because the worker skipped the Commands for other hosts' objects.
                     self.relist_commands();

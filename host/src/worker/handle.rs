@@ -97,7 +97,7 @@ pub struct WorkerHandle {
     /// The watched kind.
     pub resource: ApiResource,
     pub(crate) cache: ReadCache,
-    pub(super) sets: Option<Arc<crate::sets::Sets>>,
+    pub(crate) sets: Option<Arc<crate::sets::Sets>>,
     pub(super) latest_retry: crate::effects::idempotency::LatestRetry,
     /// The worker's latest report.
     pub report: watch::Receiver<WorkerReport>,

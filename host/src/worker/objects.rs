@@ -55,6 +55,10 @@ impl Worker {
     pub(super) fn sync_shards(&mut self, claim: &ConfiguratorClaim) {
         let held = claim.held();
         let before = std::mem::replace(&mut self.held_shards, held.clone());
+        if let Some(sets) = &self.parts.context.sets {
+            sets.continuity
+                .retain(|uid| held.contains(&claim.shard_of(uid)));
+        }
         if before.difference(&held).next().is_some() {
             let is_released = |uid: &str| !held.contains(&claim.shard_of(uid));
             self.commands.release(is_released);

@@ -58,7 +58,9 @@ impl Reconciler {
         loaded: LoadedConfigurator,
     ) {
         let running = self.worker.as_ref().map(|worker| &worker.configurator);
-        let was_idle = running.is_none_or(|running| running.suspend);
+        let earlier_sets = (self.worker.as_ref())
+            .filter(|worker| !worker.configurator.suspend && !loaded.configurator.suspend)
+            .and_then(|worker| worker.sets.clone());
         let had_schedule = running.map(|running| running.watch.schedule.is_some());
         if had_schedule == Some(true) && loaded.configurator.watch.schedule.is_none() {
             schedule_past::forget(&*self.host.stores.config_store, &declared.key()).await;
@@ -161,8 +163,8 @@ impl Reconciler {
                 .of_worker(cache.budget(), objects.part(|record| &mut record.set)),
             )
         });
-        if let Some(sets) = sets.as_ref().filter(|_| was_idle || configurator.suspend) {
-            sets.note_interruption();
+        if let (Some(sets), Some(earlier)) = (&sets, earlier_sets) {
+            sets.continuity.continue_from(&earlier.continuity);
         }
         let store = StateStore::new(
             client.clone(),

@@ -121,7 +121,8 @@ impl SetRun<'_> {
         Ok((owner, word))
     }
 
-    /// Takes the safeguards of a returned set, unless that set is invalid. A member that it omits keeps its own.
+    /// Takes the safeguards of a returned set, unless that set is invalid. A member that it omits keeps its own, but a volume
+    /// may [gain one](Self::retain_dropped_volumes).
     async fn revise(
         &self,
         set: &mut LiveSet,
@@ -169,7 +170,8 @@ impl SetRun<'_> {
         let has_all = PreTerminator::new(&self.context)
             .revise(set, requests, (revision, has_changed))
             .await?;
-        self.retain_dropped_volumes(set, (owner, has_changed), Some(&compiled));
+        self.note_skipped_states(set, owner, has_changed);
+        self.retain_dropped_volumes(set, owner, Some(&compiled));
         if !has_all {
             self.events.warn(
                 "SetOutdated",
@@ -179,18 +181,33 @@ impl SetRun<'_> {
         Ok(Ok(()))
     }
 
+    /// Notes an interruption that the stored set shows. The next write of its status would hide it.
+    pub(super) fn note_skipped_states(&self, set: &LiveSet, owner: &Value, has_changed: bool) {
+        if is_suspended(set)
+            || has_changed && has_skipped_generation(owner, recorded_generation(set))
+        {
+            self.context
+                .sets
+                .continuity
+                .interrupt(&set.stored.owner.uid);
+        }
+    }
+
     /// Keeps the volumes that a new set omits, if the handler may have missed a state of its inputs. That state may have retained them.
+    /// Returns whether there are any.
     pub(super) fn retain_dropped_volumes(
         &self,
         set: &mut LiveSet,
-        (owner, has_changed): (&Value, bool),
+        owner: &Value,
         answer: Option<&CompiledSet>,
-    ) {
-        let has_gap = self.context.sets.may_have_missed(&set.stored.owner.uid)
-            || is_suspended(set)
-            || has_changed && has_skipped_generation(owner, recorded_generation(set));
+    ) -> bool {
+        let has_gap = !self
+            .context
+            .sets
+            .continuity
+            .is_followed(&set.stored.owner.uid);
         let Some(returned) = answer.or(set.desired.as_ref()).filter(|_| has_gap) else {
-            return;
+            return false;
         };
         let mut dropped = endangered_volumes(set, owner);
         dropped.retain(|key| {
@@ -203,6 +220,7 @@ impl SetRun<'_> {
                 format!("the host {retained}. The entry is gone, but the handler may have missed an earlier change that was meant to keep the data"),
             );
         }
+        !dropped.is_empty()
     }
 }
 

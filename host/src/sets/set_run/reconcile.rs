@@ -19,6 +19,7 @@ use configurator_core::run::{RunMember, SetOutcome, SetRequest};
 use serde_json::{Value, json};
 
 use super::SetRun;
+use super::last_word::has_changed;
 use crate::sets::abandonment::{self, Abandonment};
 use crate::sets::compile::{check_size, compile_set};
 use crate::sets::context::SetContext;
@@ -141,6 +142,7 @@ impl SetRun<'_> {
             && !request.needs_results
             && sets.is_complete(&member.uid, &completed)
         {
+            sets.continuity.follow(&member.uid);
             return Ok(SetOutcome::Ready(Vec::new()));
         }
         sets.surroundings.listed().await;
@@ -221,9 +223,10 @@ impl SetRun<'_> {
             }
         }
         set.note_unseen(&run.member_reads().got);
-        if hold.is_none() && !request.is_partial {
-            let has_changed = super::last_word::has_changed(&set, &object, &word);
-            self.retain_dropped_volumes(&mut set, (&object, has_changed), None);
+        let is_whole = hold.is_none() && !request.is_partial;
+        self.note_skipped_states(&set, &object, has_changed(&set, &object, &word));
+        if is_whole && self.retain_dropped_volumes(&mut set, &object, None) {
+            self.storage.save(&mut set).await?;
         }
         let Some(desired) = &set.desired else {
             return Err(unsupported("the set has no entries"));
@@ -254,7 +257,6 @@ impl SetRun<'_> {
         // A set on hold does not record its entries.
         if hold.is_none() {
             set.stored.set_word(word);
-            sets.set_heard(&member.uid);
         }
         let mut redactor = self.context.redactor.clone();
         if let (Some(stored), Some(_)) = (&history, &restored) {
@@ -268,6 +270,10 @@ impl SetRun<'_> {
         let outcome = Attempt::new(&redacting)
             .execute(&mut set, &inbox, goal, hold)
             .await?;
+        if is_whole {
+            sets.set_heard(&member.uid);
+            sets.continuity.follow(&member.uid);
+        }
         // No watch reports when a kind becomes served, and only another call shows the handler an object that has appeared.
         let has_unserved_kind = set.has_unserved_kind();
         let needs_retry = has_unserved_kind || set.has_unseen_object();

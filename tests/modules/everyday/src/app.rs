@@ -34,6 +34,8 @@ struct Spec {
     /// The name of the password's entry.
     entry: String,
     keep_data: bool,
+    /// True to leave out the entry of the claim.
+    is_stateless: bool,
     backup: bool,
     /// The second of the month at which the status must change.
     wake_at: u64,
@@ -141,7 +143,8 @@ impl App {
             let backup = Request::new("backup", JOB.apply((namespace, "last"), job));
             set = set.pre_terminate(backup.ready_when(Readiness::Healthy));
         }
-        Ok(set.with_entries([login, claim, web]))
+        let claim = (!spec.is_stateless).then_some(claim);
+        Ok(set.with_entries([Some(login), claim, Some(web)].into_iter().flatten()))
     }
 }
 

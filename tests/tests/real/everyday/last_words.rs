@@ -277,6 +277,28 @@ async fn a_claim_that_loses_its_entry_stays_only_after_an_interruption() -> Resu
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_interruption_counts_until_a_handler_has_returned_the_set() -> Result<()> {
+    let scene = Scene::embedded("unheard").await?;
+    scene
+        .owner("web", json!([claim(None), entry("other", "1")]))
+        .await?;
+    scene.until_state("web", "Ready").await?;
+    let script = json!({"desiredAt": null, "desired": {"entries": [entry("other", "1")]}});
+    for patch in [
+        json!({"suspend": true}),
+        json!({"parameters": {"root": {"desiredAt": "/metadata/name"}}}),
+        json!({"parameters": {"root": script}}),
+    ] {
+        let changed = scene.declaration(|object| json_patch::merge(&mut object["spec"], &patch));
+        scene.world.apply(&changed).await?;
+        pass(30).await;
+    }
+    assert!(scene.has(CLAIM, "data").await?);
+    assert_eq!(scene.events("SetOutdated").await?.len(), 1);
+    scene.world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
 async fn the_backup_of_an_earlier_owner_does_not_count() -> Result<()> {
     for has_completed in [true, false] {
         let scene = Scene::embedded("namesake").await?;

@@ -29,6 +29,8 @@ pub enum Act {
     KeepData(bool),
     /// Keeps the data by a label, which changes no generation.
     KeepByLabel,
+    /// Removes the entry of the claim.
+    DropClaim,
     Backup(bool),
     NewImage,
     Break,
@@ -117,6 +119,7 @@ impl History {
                                     Some(Interruption::Uninstall | Interruption::Outage)
                                 )
                         }
+                        Act::DropClaim => !acts.is_empty() || live[&app] >= start,
                         _ => {
                             is_deletion
                                 && (interruption == Some(Interruption::Uninstall)
@@ -144,6 +147,12 @@ impl History {
         }
     }
 
+    /// Returns whether an App has lost the entry of its claim by the end of a step.
+    pub fn has_dropped_claim(&self, app: &str, step: usize) -> bool {
+        let mut acts = self.steps.iter().take(step + 1).flat_map(|step| &step.acts);
+        acts.any(|(number, act)| *act == Act::DropClaim && app == format!("app-{number}"))
+    }
+
     /// Returns whether the cluster has been restored by the end of a step.
     pub fn is_restored_after(&self, step: usize) -> bool {
         let mut steps = self.steps.iter().take(step + 1);
@@ -158,6 +167,9 @@ impl Act {
             Self::KeepData(true),
             Self::KeepData(false),
             Self::KeepByLabel,
+            Self::KeepByLabel,
+            Self::DropClaim,
+            Self::DropClaim,
             Self::Backup(true),
             Self::Backup(true),
             Self::Backup(false),

@@ -290,6 +290,7 @@ impl<'a> Play<'a> {
             Act::Create(_) => json!({}),
             Act::KeepData(keeps) => json!({"spec": {"keepData": keeps}}),
             Act::KeepByLabel => json!({"metadata": {"labels": {"keep": "true"}}}),
+            Act::DropClaim => json!({"spec": {"isStateless": true}}),
             Act::Backup(backs_up) => json!({"spec": {"backup": backs_up}}),
             Act::NewImage => json!({"spec": {"image": format!("web:{now}")}}),
             Act::Break => json!({"spec": {"image": "broken"}}),
@@ -452,8 +453,10 @@ impl<'a> Play<'a> {
             };
             let has_claim =
                 count("persistentvolumeclaims", &name, &name) > 0 && app.end == Some(Act::Delete);
-            let is_kept = app.object["spec"]["keepData"] == true
-                || app.object["metadata"]["labels"]["keep"] == "true";
+            // The twin says what becomes of a claim without an entry.
+            let is_kept = app.object["spec"]["isStateless"] != true
+                && (app.object["spec"]["keepData"] == true
+                    || app.object["metadata"]["labels"]["keep"] == "true");
             let claim = self.kubernetes.api(CLAIM, &name).get_opt(&name).await?;
             self.journal.check(
                 Promise::KeptClaimStays,
@@ -522,6 +525,13 @@ impl Snapshot {
                 && (expected["tick"] == "" || found["tick"] == "" && !history.operator.has_set)
             {
                 expected["tick"] = found["tick"].clone();
+            }
+            // Another row: a claim that loses its entry may stay.
+            if let Some((_, app)) = name.strip_prefix(CLAIM.1).and_then(|it| it.split_once('/'))
+                && history.has_dropped_claim(app, step)
+                && found == Some(json!(false))
+            {
+                return None;
             }
             (found != expected).then(|| {
                 format!(
