@@ -53,6 +53,7 @@ pub(crate) struct HostContext {
     pub(crate) informers: Informers,
     /// The recent changes of busy objects, which show loops between Configurators.
     pub(crate) lineage: crate::cache::own_writes::SharedLineage,
+    pub(crate) stable_parameters: crate::rollout::version::StableParameters,
     pub(crate) volatile: Volatile,
     pub(crate) seed: u64,
     /// `None` if the host serves no webhooks.

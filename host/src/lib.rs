@@ -34,6 +34,7 @@ mod effects;
 mod first_readiness;
 mod host_context;
 mod parameters;
+mod planner;
 mod records;
 mod sets;
 mod telemetry;

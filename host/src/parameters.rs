@@ -14,6 +14,7 @@ use serde_json::{Map, Value, json};
 
 use crate::objects;
 use crate::resource::{ParametersReference, ParametersSourceSpec};
+use crate::telemetry::report::reason::Reason;
 use crate::telemetry::report::verdicts::Refusal;
 use crate::watching::informers::Watch;
 use crate::watching::informers::updates::{self, Update};
@@ -203,11 +204,9 @@ impl SourcedParameters {
         Ok(())
     }
 
-    /// Merges the parameters with `spec.parameters`, which takes precedence.
-    pub(crate) fn merged_under(&self, overrides: &BTreeMap<String, Value>) -> Value {
-        let mut all = self.parameters.clone();
-        all.extend(overrides.clone());
-        all.into()
+    /// Returns the values by name. `spec.parameters` takes precedence over them.
+    pub(crate) fn values(&self) -> Map<String, Value> {
+        self.parameters.clone()
     }
 
     /// Returns the values from Secrets, in the format of secret store responses.
@@ -231,7 +230,7 @@ impl SourcedParameters {
 }
 
 fn missing_refusal(message: String) -> Refusal {
-    Refusal::temporary("ParametersMissing", message)
+    Refusal::temporary(Reason::ParametersMissing, message)
 }
 
 /// Watches the ConfigMaps and Secrets that provide a Configurator's parameters.

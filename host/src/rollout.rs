@@ -7,59 +7,64 @@ pub(crate) mod hold;
 pub(crate) mod last_good;
 pub(crate) mod pinned_modules;
 pub(crate) mod source_code;
+pub(crate) mod tally;
+pub(crate) mod version;
 
-use std::collections::BTreeMap;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
 use configurator_core::canary::health::Symptom;
-use configurator_core::canary::{Fraction, RunCounts};
+use configurator_core::canary::{Cohort, Fraction, RunCounts};
+use configurator_core::document::Document;
 use configurator_core::module::RunModule;
+use configurator_core::plan::Failure;
 use configurator_core::run::{DepartedMember, Finish, Run, RunEnd, RunMember};
 use configurator_guest::module::Module;
-use parking_lot::{Mutex, MutexGuard, RwLock};
+use parking_lot::{Mutex, RwLock};
 
+use self::tally::{Suspect, Tally};
+use self::version::Version;
 use crate::telemetry::cause::canary::is_conclusive;
 
 /// The modules of a Configurator. A run chooses its module once, when it starts, and keeps it.
 pub struct Rollout {
     modules: RwLock<Modules>,
-    /// The finished runs of the canary.
-    canary_runs: Mutex<RunCounts>,
-    /// The objects whose run on the canary waits for the promotion, by uid. Each has a member that the host must recreate.
-    awaiting_promotion: Mutex<BTreeMap<String, String>>,
+    tally: Mutex<Tally>,
 }
 
 // These traits are part of the released API. Each locked value is valid after every single assignment, so a panic cannot corrupt it.
 impl UnwindSafe for Rollout {}
 impl RefUnwindSafe for Rollout {}
 
-#[derive(Clone)]
 struct Modules {
-    stable: ModuleHandle,
-    canary: Option<(Fraction, ModuleHandle)>,
+    stable: Version,
+    canary: Option<(Cohort, Version)>,
+    /// The digest and the parameters of the previous module, to which a phase may still be pinned.
+    previous: Option<(String, Document)>,
     /// The digest of the last canary that the host rolled back.
     rolled_back: Option<String>,
-}
-
-#[derive(Clone)]
-struct ModuleHandle {
-    module: Arc<Module>,
-    handle: RunModule,
 }
 
 impl Rollout {
     /// Creates a rollout with this stable module. `rolled_back` is the digest of the last canary that the host rolled back.
     #[must_use]
     pub fn new(module: Arc<Module>, rolled_back: Option<String>) -> Self {
+        Self::of(module.into(), None, rolled_back)
+    }
+
+    pub(crate) fn of(
+        stable: Version,
+        previous: Option<(String, Document)>,
+        rolled_back: Option<String>,
+    ) -> Self {
         Self {
             modules: RwLock::new(Modules {
-                stable: ModuleHandle::new(module),
+                rolled_back: rolled_back.filter(|digest| digest != stable.digest()),
+                stable,
                 canary: None,
-                rolled_back,
+                previous,
             }),
-            canary_runs: Mutex::default(),
-            awaiting_promotion: Mutex::default(),
+            tally: Mutex::default(),
         }
     }
 
@@ -68,12 +73,31 @@ impl Rollout {
     pub fn choose(&self, members: &[RunMember]) -> RunModule {
         let modules = self.modules.read();
         match &modules.canary {
-            Some((fraction, canary))
-                if members.iter().all(|member| fraction.contains(&member.uid)) =>
-            {
+            Some((cohort, canary)) if members.iter().all(|member| cohort.contains(&member.uid)) => {
                 canary.handle.clone()
             }
             _ => modules.stable.handle.clone(),
+        }
+    }
+
+    /// Gives the module to which a phase of these objects is pinned its own parameters, as far as they are known.
+    pub(crate) fn with_own_parameters(
+        &self,
+        pinned: RunModule,
+        members: &[RunMember],
+    ) -> RunModule {
+        let (chosen, modules) = (self.choose(members), self.modules.read());
+        let canary = modules.canary.iter().map(|(_, canary)| &canary.handle);
+        let mut running = [&chosen, &modules.stable.handle].into_iter().chain(canary);
+        match (
+            running.find(|module| module.digest() == pinned.digest()),
+            &modules.previous,
+        ) {
+            (Some(module), _) => module.clone(),
+            (None, Some((digest, parameters))) if digest == pinned.digest() => {
+                pinned.with_parameters(Some(parameters.clone()))
+            }
+            (None, _) => pinned,
         }
     }
 
@@ -90,20 +114,26 @@ impl Rollout {
         modules.stable.module.clone()
     }
 
+    pub(crate) fn stable_version(&self) -> Version {
+        self.modules.read().stable.clone()
+    }
+
     /// Returns the canary, and the fraction of objects that it handles.
     #[must_use]
     pub fn canary(&self) -> Option<(Fraction, Arc<Module>)> {
-        let modules = self.modules.read();
-        let (fraction, canary) = modules.canary.as_ref()?;
-        Some((*fraction, canary.module.clone()))
+        let (cohort, canary) = self.cohort()?;
+        Some((cohort.fraction, canary.module))
+    }
+
+    pub(crate) fn cohort(&self) -> Option<(Cohort, Version)> {
+        self.modules.read().canary.clone()
     }
 
     /// Returns whether this is the canary's module.
     #[must_use]
     pub fn is_canary(&self, module: &RunModule) -> bool {
         let modules = self.modules.read();
-        let canary = modules.canary.as_ref();
-        canary.is_some_and(|(_, canary)| canary.handle.digest() == module.digest())
+        (modules.canary.as_ref()).is_some_and(|(_, canary)| canary.is(module))
     }
 
     /// Returns whether the module with this digest was the last canary that the host rolled back. A phase that is pinned to it continues
@@ -116,47 +146,54 @@ impl Rollout {
 
     /// Makes this module the stable one and ends the canary. All new runs use this module.
     pub fn swap(&self, module: Arc<Module>) {
+        self.make_stable(module.into());
+    }
+
+    pub(crate) fn make_stable(&self, version: Version) {
         self.update(|modules| {
-            modules.stable = ModuleHandle::new(module);
+            (modules.rolled_back).take_if(|rolled_back| rolled_back == version.digest());
+            let before = std::mem::replace(&mut modules.stable, version);
+            if before.digest() != modules.stable.digest() {
+                modules.previous = (before.handle.parameters().cloned())
+                    .map(|parameters| (before.digest().to_owned(), parameters));
+            }
             modules.canary = None;
-            let digest = modules.stable.handle.digest();
-            modules
-                .rolled_back
-                .take_if(|rolled_back| rolled_back == digest);
         });
     }
 
     /// Starts a canary. New runs of the objects in `fraction` use this module.
     pub fn start_canary(&self, fraction: Fraction, module: Arc<Module>) {
+        self.start_cohort(fraction.into(), module.into());
+    }
+
+    pub(crate) fn start_cohort(&self, cohort: Cohort, canary: Version) {
         self.update(|modules| {
-            let canary = ModuleHandle::new(module);
-            let digest = canary.handle.digest();
-            modules
-                .rolled_back
-                .take_if(|rolled_back| rolled_back == digest);
-            modules.canary = Some((fraction, canary));
+            (modules.rolled_back).take_if(|rolled_back| rolled_back == canary.digest());
+            modules.canary = Some((cohort, canary));
         });
     }
 
     /// Rolls the canary back. All new runs use the stable module.
     pub fn roll_back(&self) {
         self.update(|modules| {
-            if let Some((_, canary)) = modules.canary.take() {
-                modules.rolled_back = Some(canary.handle.digest().to_owned());
+            if let Some((_, canary)) = modules.canary.take()
+                && canary.digest() != modules.stable.digest()
+            {
+                modules.rolled_back = Some(canary.digest().to_owned());
             }
         });
     }
 
     fn update(&self, change: impl FnOnce(&mut Modules)) {
-        change(&mut self.modules.write());
-        *self.runs() = RunCounts::default();
-        self.awaiting_promotion.lock().clear();
+        let mut modules = self.modules.write();
+        change(&mut modules);
+        self.tally.lock().reset();
     }
 
     /// Records the member for whose recreation the run of an object waits, or that there is none.
     pub(crate) fn record_recreation(&self, module: &RunModule, uid: &str, member: Option<String>) {
         let member = member.filter(|_| self.is_canary(module));
-        let mut all = self.awaiting_promotion.lock();
+        let all = &mut self.tally.lock().awaiting_promotion;
         match member {
             Some(member) => all.insert(uid.to_owned(), member),
             None => all.remove(uid),
@@ -165,16 +202,14 @@ impl Rollout {
 
     /// Returns the number of objects that wait for the promotion, and the member of one.
     pub(crate) fn awaiting_promotion(&self) -> Option<(usize, String)> {
-        let all = self.awaiting_promotion.lock();
+        let all = &self.tally.lock().awaiting_promotion;
         Some((all.len(), all.values().next()?.clone()))
     }
 
     /// Counts a finished run if it used the canary.
     pub fn record(&self, module: &RunModule, finish: &Finish, departed: &[DepartedMember]) {
-        let modules = self.modules.read();
-        if modules.is_canary(module.digest()) {
-            let mut runs = self.runs();
-            runs.record(finish, departed);
+        if self.is_canary(module) {
+            self.tally.lock().counts.record(finish, departed);
         }
     }
 
@@ -201,63 +236,119 @@ impl Rollout {
                 .all(|left| is_known(&left.member, &Symptom::of(&left.failure)))
     }
 
-    /// Counts an attempt of the canary that has finished its run, or has a [conclusive](is_conclusive) failure. `stable_failure` returns
-    /// how the object with a uid has failed on the stable module.
+    /// Counts an attempt of the canary that has succeeded, and makes a suspect of one that has failed. `faulty_entry` is the reason if a
+    /// server rejects a member as invalid. `stable_failure` returns how the object with a uid has failed on the stable module.
     pub(crate) fn record_attempt(
         &self,
         run: &Run,
         end: &RunEnd,
         departed: &[DepartedMember],
-        has_faulty_entry: bool,
+        faulty_entry: Option<String>,
         stable_failure: impl Fn(&str) -> Option<Box<Symptom>>,
     ) {
-        let (module, members) = (run.module(), run.members());
-        if Self::repeats_stable_failures(stable_failure, members, end, departed, has_faulty_entry) {
+        let members = run.members();
+        if !self.is_canary(run.module())
+            || Self::repeats_stable_failures(
+                stable_failure,
+                members,
+                end,
+                departed,
+                faulty_entry.is_some(),
+            )
+        {
             return;
         }
-        let mut failures = departed
+        let suspect = |members: &[RunMember], failure: &Failure, is_final: bool| Suspect {
+            members: members.to_vec(),
+            symptom: Symptom::of(failure),
+            error: failure.fault.to_string(),
+            faults: u32::from(
+                is_conclusive(failure)
+                    || is_final && failure.is_caused_by_module && failure.request_name.is_empty(),
+            ),
+        };
+        let is_final = matches!(end, RunEnd::Finished(_));
+        let of_departed = departed
             .iter()
-            .map(|departed| &departed.failure)
-            .chain(end.failure());
-        if has_faulty_entry || failures.any(is_conclusive) {
-            let modules = self.modules.read();
-            if modules.is_canary(module.digest()) {
-                let mut counts = self.runs();
-                counts.runs = counts.runs.saturating_add(1);
-                counts.faults = counts.faults.saturating_add(1);
+            .map(|left| suspect(std::slice::from_ref(&left.member), &left.failure, is_final));
+        let mut suspects = Vec::from_iter(of_departed);
+        match (end.failure(), faulty_entry) {
+            (Some(failure), entry) if !failure.fault.kind.is_outage() => {
+                let mut own = suspect(members, failure, is_final);
+                own.faults |= u32::from(entry.is_some());
+                suspects.push(own);
             }
-        } else if let RunEnd::Finished(finish) = end {
-            self.record(module, finish, departed);
+            (_, Some(error)) => suspects.push(Suspect {
+                members: members.to_vec(),
+                symptom: Symptom::Retrying,
+                error,
+                faults: 1,
+            }),
+            (_, None) => {}
         }
+        let mut tally = self.tally.lock();
+        if is_final && end.failure().is_none() && suspects.iter().all(|suspect| suspect.faults == 0)
+        {
+            tally.counts.runs = tally.counts.runs.saturating_add(1);
+        }
+        suspects
+            .into_iter()
+            .for_each(|suspect| tally.suspect(suspect));
+    }
+
+    /// Returns the first suspects, those with faults first, and the epoch that their verdicts must name.
+    pub(crate) fn suspects(&self, limit: usize) -> (u64, Vec<Suspect>) {
+        let tally = self.tally.lock();
+        let (faulty, others): (Vec<_>, Vec<_>) = tally
+            .suspects
+            .values()
+            .partition(|suspect| suspect.faults > 0);
+        (
+            tally.epoch,
+            faulty
+                .into_iter()
+                .chain(others)
+                .take(limit)
+                .cloned()
+                .collect(),
+        )
+    }
+
+    /// Returns the number of suspects whose attempts may yet count as faulty runs.
+    pub(crate) fn undecided(&self) -> usize {
+        let tally = self.tally.lock();
+        tally
+            .suspects
+            .values()
+            .filter(|suspect| suspect.faults > 0)
+            .count()
+    }
+
+    /// Ends a suspicion. Returns false if its canary has ended.
+    pub(crate) fn decide(&self, epoch: u64, uid: &str, is_excused: bool) -> bool {
+        let mut tally = self.tally.lock();
+        let is_current = tally.epoch == epoch;
+        if is_current {
+            tally.decide(uid, is_excused);
+        }
+        is_current
+    }
+
+    /// Returns the first objects with a faulty run, each with its error.
+    pub(crate) fn faulty(&self) -> Vec<String> {
+        let tally = self.tally.lock();
+        (tally.faulty.iter())
+            .map(|(name, error)| tally::describe(name, error))
+            .collect()
     }
 
     /// Returns the run counts of the canary if it has this digest, and zero counts otherwise.
     #[must_use]
     pub fn canary_runs(&self, digest: &str) -> RunCounts {
         let modules = self.modules.read();
-        match modules.is_canary(digest) {
-            true => *self.runs(),
-            false => RunCounts::default(),
-        }
-    }
-
-    fn runs(&self) -> MutexGuard<'_, RunCounts> {
-        self.canary_runs.lock()
-    }
-}
-
-impl Modules {
-    fn is_canary(&self, digest: &str) -> bool {
-        let canary = self.canary.as_ref();
-        canary.is_some_and(|(_, canary)| canary.handle.digest() == digest)
-    }
-}
-
-impl ModuleHandle {
-    fn new(module: Arc<Module>) -> Self {
-        Self {
-            handle: RunModule::new(&module.digest().to_string(), module.clone()),
-            module,
+        match &modules.canary {
+            Some((_, canary)) if canary.digest() == digest => self.tally.lock().counts,
+            _ => RunCounts::default(),
         }
     }
 }

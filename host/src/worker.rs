@@ -3,6 +3,7 @@
 //! A *turn* is one period in which the host executes a machine's actions, until the machine has to wait or is done. A *set* consists of the
 //! objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
+mod census;
 mod cleaning;
 mod cleanup;
 mod commands;
@@ -49,8 +50,8 @@ use self::cleaning::Cleaning;
 use self::commands::Commands;
 use self::events::{Signals, Watches, WorkerEvent};
 use self::failures::Failures;
-use self::handle::ModuleChange;
 pub use self::handle::WorkerHandle;
+use self::handle::{ModuleChange, RolloutMessage};
 use self::listing::Listing;
 use self::machines::Machines;
 use self::report::Reporting;
@@ -118,7 +119,7 @@ pub struct WorkerParts {
 pub fn start(parts: WorkerParts) -> WorkerHandle {
     let (reports, report) = watch::channel(WorkerReport::default());
     let retry = Arc::<Notify>::default();
-    let module_changes = Arc::<Mailbox<ModuleChange>>::default();
+    let module_changes = Arc::<Mailbox<RolloutMessage>>::default();
     let rollout = parts.context.rollout.clone();
     let is_machine = parts.context.machine.is_some();
     let stop = parts.tasks.drain_token().child_token();
@@ -158,6 +159,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         cleaning: Cleaning::default(),
         failures: Failures::default(),
         holds: holds::Holds::default(),
+        unready_before: BTreeSet::new(),
         predecessors: predecessors::Predecessors::default(),
         remains: remains::Remains::default(),
         long_calls: long_calls::LongCalls::default(),
@@ -175,7 +177,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         report,
         stop,
         retry,
-        stable: rollout.stable(),
+        stable: rollout.stable_version(),
         has_canary: false,
         is_machine,
         rollout,
@@ -214,6 +216,8 @@ struct Worker {
     cleaning: Cleaning,
     failures: Failures,
     holds: holds::Holds,
+    /// The uids of the canary's objects that have not been ready since before it took them.
+    unready_before: BTreeSet<String>,
     predecessors: predecessors::Predecessors,
     remains: remains::Remains,
     reporting: Reporting,
@@ -342,10 +346,11 @@ impl Worker {
     fn on_module_change(&mut self, change: ModuleChange) {
         let now = self.now();
         let (changed, canary) = change.apply(&self.parts.context.rollout);
-        self.queue.set_canary(canary, now);
+        self.note_unready_newcomers(canary.as_ref());
+        let has_deferred_deletions = self.parts.context.sets.is_some() && canary.is_none();
+        self.queue.set_cohort(canary, now);
         self.record_stable_failures();
         // A canary defers deletions until it is promoted. Its objects then need another run, although their module is unchanged.
-        let has_deferred_deletions = self.parts.context.sets.is_some() && canary.is_none();
         let is_changed = |uid: &str| has_deferred_deletions || changed.contains(uid);
         let mode = self.parts.configurator.machine.as_ref();
         let actions = match mode.map(|mode| mode.machine.has_upkeep()) {

@@ -67,6 +67,8 @@ enum Benchmark {
     },
     /// Measure 100,000 waiting flows on durable embedded stores, and a restart of the host.
     Waits,
+    /// Rehearse a change of 1,000 objects on a real control plane, and compare that with making it.
+    Rehearsal,
     /// Measure a call in each language, in fresh and reused instances. Also measure loading each module from the cache, loading a module
     /// with Firefox's runtime, and swapping a module under load.
     Modules {
@@ -238,6 +240,10 @@ impl Bench {
                 ]
             }
             Benchmark::Waits => vec!["waits".to_owned()],
+            Benchmark::Rehearsal => {
+                variables = controlplane::build(Optimize::Everything)?.variables();
+                vec!["rehearsal".to_owned()]
+            }
             Benchmark::Modules { mut files } => {
                 guests::build_optimized(&["workload-config"])?;
                 cargo::build_program()?;

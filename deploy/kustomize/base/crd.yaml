@@ -1851,6 +1851,21 @@ spec:
                   rollout:
                     description: The rollout strategy for a new module. Valid only in `spec.module`.
                     properties:
+                      approved:
+                        description: >-
+                          The revision that may proceed although its rehearsal holds it, as
+                          `status.rollout.revision` names it. `configurator rollout approve` sets it.
+                        nullable: true
+                        type: string
+                      attempt:
+                        description: >-
+                          Raise this number to try a module again that the hosts have rolled back.
+                          `configurator rollout retry` raises it.
+                        format: int64
+                        maximum: 4294967295.0
+                        minimum: 0.0
+                        nullable: true
+                        type: integer
                       canary:
                         description: If set, the new module first handles only some of the objects.
                         nullable: true
@@ -1887,6 +1902,44 @@ spec:
                             maximum: 99.0
                             minimum: 1.0
                             type: integer
+                          steps:
+                            description: >-
+                              Rising percentages, which replace `percent`. Each step lasts for `duration`,
+                              and until the sets of its objects are ready.
+                            items:
+                              format: int64
+                              maximum: 100.0
+                              minimum: 1.0
+                              type: integer
+                            maxItems: 20
+                            type: array
+                        type: object
+                      rehearse:
+                        description: >-
+                          If set, the hosts plan each new revision for every object before it runs. A
+                          revision is the module with `spec.parameters`.
+                        nullable: true
+                        properties:
+                          holdOn:
+                            default:
+                            - Restart
+                            - Delete
+                            - Failure
+                            - Unknown
+                            description: >-
+                              The effects that hold the rollout until `approved` names the revision. `Update`
+                              includes `Restart`.
+                            items:
+                              description: What a new revision does to an object.
+                              enum:
+                              - Delete
+                              - Restart
+                              - Update
+                              - Create
+                              - Unknown
+                              - Failure
+                              type: string
+                            type: array
                         type: object
                     type: object
                   source:
@@ -2029,6 +2082,21 @@ spec:
                     rollout:
                       description: The rollout strategy for a new module. Valid only in `spec.module`.
                       properties:
+                        approved:
+                          description: >-
+                            The revision that may proceed although its rehearsal holds it, as
+                            `status.rollout.revision` names it. `configurator rollout approve` sets it.
+                          nullable: true
+                          type: string
+                        attempt:
+                          description: >-
+                            Raise this number to try a module again that the hosts have rolled back.
+                            `configurator rollout retry` raises it.
+                          format: int64
+                          maximum: 4294967295.0
+                          minimum: 0.0
+                          nullable: true
+                          type: integer
                         canary:
                           description: If set, the new module first handles only some of the objects.
                           nullable: true
@@ -2065,6 +2133,44 @@ spec:
                               maximum: 99.0
                               minimum: 1.0
                               type: integer
+                            steps:
+                              description: >-
+                                Rising percentages, which replace `percent`. Each step lasts for `duration`,
+                                and until the sets of its objects are ready.
+                              items:
+                                format: int64
+                                maximum: 100.0
+                                minimum: 1.0
+                                type: integer
+                              maxItems: 20
+                              type: array
+                          type: object
+                        rehearse:
+                          description: >-
+                            If set, the hosts plan each new revision for every object before it runs. A
+                            revision is the module with `spec.parameters`.
+                          nullable: true
+                          properties:
+                            holdOn:
+                              default:
+                              - Restart
+                              - Delete
+                              - Failure
+                              - Unknown
+                              description: >-
+                                The effects that hold the rollout until `approved` names the revision. `Update`
+                                includes `Restart`.
+                              items:
+                                description: What a new revision does to an object.
+                                enum:
+                                - Delete
+                                - Restart
+                                - Update
+                                - Create
+                                - Unknown
+                                - Failure
+                                type: string
+                              type: array
                           type: object
                       type: object
                     source:
@@ -3098,6 +3204,48 @@ spec:
                           maximum: 4294967295.0
                           minimum: 0.0
                           type: integer
+                        cohort:
+                          description: The state of the canary's objects on this host.
+                          nullable: true
+                          properties:
+                            deferred:
+                              default: 0
+                              description: The number of objects that wait only for the promotion.
+                              format: int64
+                              maximum: 4294967295.0
+                              minimum: 0.0
+                              type: integer
+                            example:
+                              description: One of those objects, and what it waits for.
+                              nullable: true
+                              type: string
+                            fit:
+                              default: 0
+                              description: The number of objects that do not fail on the stable module.
+                              format: int64
+                              maximum: 4294967295.0
+                              minimum: 0.0
+                              type: integer
+                            isSpareFit:
+                              default: false
+                              description: True if that object does not fail on the stable module.
+                              type: boolean
+                            name:
+                              default: ""
+                              description: The revision and the step that the counts are about.
+                              type: string
+                            spare:
+                              description: The uid of an object that the canary could add.
+                              nullable: true
+                              type: string
+                            unready:
+                              default: 0
+                              description: The number of objects that the step waits for.
+                              format: int64
+                              maximum: 4294967295.0
+                              minimum: 0.0
+                              type: integer
+                          type: object
                         digest:
                           description: The digest of the canary module.
                           type: string
@@ -3107,6 +3255,11 @@ spec:
                           maximum: 4294967295.0
                           minimum: 0.0
                           type: integer
+                        faulty:
+                          description: Up to three objects with a faulty run on this host, each with its error.
+                          items:
+                            type: string
+                          type: array
                         objects:
                           description: >-
                             The number of objects that the canary handles on this host. Absent until the
@@ -3361,11 +3514,22 @@ spec:
                       description: The last canary that the host rolled back. The other hosts roll it back as well.
                       nullable: true
                       properties:
+                        attempt:
+                          description: The value of `spec.module.rollout.attempt`.
+                          format: int64
+                          maximum: 4294967295.0
+                          minimum: 0.0
+                          nullable: true
+                          type: integer
                         digest:
                           description: The digest of the canary module.
                           type: string
                         message:
                           description: The reason for the rollback.
+                          type: string
+                        revision:
+                          description: With a rehearsal, the revision. The module can then run with other parameters.
+                          nullable: true
                           type: string
                       required:
                       - digest
@@ -3466,6 +3630,10 @@ spec:
                 description: The digest of the previous module.
                 nullable: true
                 type: string
+              previousRevision:
+                description: With a rehearsal, the previous revision.
+                nullable: true
+                type: string
               retrying:
                 description: >-
                   Objects whose last attempt failed, and that have attempts left. The list has at
@@ -3515,21 +3683,163 @@ spec:
                   - uid
                   type: object
                 type: array
+              revision:
+                description: "With a rehearsal, the running revision: the module with its parameters."
+                nullable: true
+                type: string
               rolledBack:
-                description: >-
-                  The last canary that the host rolled back. Its module does not become a canary
-                  again.
+                description: |-
+                  The last canary that the host rolled back. Its module does not become a canary again, unless you raise
+                  `spec.module.rollout.attempt`.
                 nullable: true
                 properties:
+                  attempt:
+                    description: The value of `spec.module.rollout.attempt`.
+                    format: int64
+                    maximum: 4294967295.0
+                    minimum: 0.0
+                    nullable: true
+                    type: integer
                   digest:
                     description: The digest of the canary module.
                     type: string
                   message:
                     description: The reason for the rollback.
                     type: string
+                  revision:
+                    description: With a rehearsal, the revision. The module can then run with other parameters.
+                    nullable: true
+                    type: string
                 required:
                 - digest
                 - message
+                type: object
+              rollout:
+                description: >-
+                  The rollout in progress, or the last one. A canary without steps or a rehearsal
+                  has it only if the hosts have added an object.
+                nullable: true
+                properties:
+                  added:
+                    description: The uids of the objects that the canary handles beyond its percentage.
+                    items:
+                      type: string
+                    type: array
+                  attempt:
+                    description: The value of `spec.module.rollout.attempt`.
+                    format: int64
+                    maximum: 4294967295.0
+                    minimum: 0.0
+                    nullable: true
+                    type: integer
+                  from:
+                    default: ""
+                    description: The revision that it replaces.
+                    type: string
+                  message:
+                    default: ""
+                    description: What the rollout does or waits for.
+                    type: string
+                  rehearsal:
+                    description: The result of the rehearsal.
+                    nullable: true
+                    properties:
+                      broken:
+                        default: 0
+                        description: The number of objects that fail alike on both revisions.
+                        format: int64
+                        maximum: 4294967295.0
+                        minimum: 0.0
+                        type: integer
+                      effects:
+                        description: The effects, the gravest first. An object can have several.
+                        items:
+                          description: The objects on which a new revision has one effect.
+                          properties:
+                            effect:
+                              description: The effect.
+                              enum:
+                              - Delete
+                              - Restart
+                              - Update
+                              - Create
+                              - Unknown
+                              - Failure
+                              type: string
+                            examples:
+                              description: Up to three of the watched objects.
+                              items:
+                                type: string
+                              type: array
+                            kind:
+                              description: The kind of what is written, or the kind of fault.
+                              type: string
+                            objects:
+                              description: The number of watched objects.
+                              format: int64
+                              maximum: 4294967295.0
+                              minimum: 0.0
+                              type: integer
+                            paths:
+                              description: Up to three of the changed paths.
+                              items:
+                                type: string
+                              type: array
+                          required:
+                          - effect
+                          - objects
+                          type: object
+                        type: array
+                      generation:
+                        default: 0
+                        description: The generation of the Configurator that the hosts have rehearsed.
+                        format: int64
+                        type: integer
+                      objects:
+                        default: 0
+                        description: The number of planned objects.
+                        format: int64
+                        maximum: 4294967295.0
+                        minimum: 0.0
+                        type: integer
+                      time:
+                        default: ""
+                        description: The time at which the rehearsal ended.
+                        type: string
+                      unchanged:
+                        default: 0
+                        description: The number of objects that stay as they are.
+                        format: int64
+                        maximum: 4294967295.0
+                        minimum: 0.0
+                        type: integer
+                      witnesses:
+                        description: The uids of changed objects. Each step of the canary takes one more of them.
+                        items:
+                          type: string
+                        type: array
+                    type: object
+                  revision:
+                    default: ""
+                    description: The new revision. Without a rehearsal, this is the digest of the module.
+                    type: string
+                  stage:
+                    default: Rehearsing
+                    description: The stage.
+                    enum:
+                    - Rehearsing
+                    - Held
+                    - Canary
+                    - Halted
+                    - Promoted
+                    type: string
+                  step:
+                    description: The number of the canary's step, from 1.
+                    format: int64
+                    maximum: 255.0
+                    minimum: 0.0
+                    nullable: true
+                    type: integer
                 type: object
               secureRandom:
                 description: The secure random numbers that the running modules get.
@@ -5402,6 +5712,21 @@ spec:
                   rollout:
                     description: The rollout strategy for a new module. Valid only in `spec.module`.
                     properties:
+                      approved:
+                        description: >-
+                          The revision that may proceed although its rehearsal holds it, as
+                          `status.rollout.revision` names it. `configurator rollout approve` sets it.
+                        nullable: true
+                        type: string
+                      attempt:
+                        description: >-
+                          Raise this number to try a module again that the hosts have rolled back.
+                          `configurator rollout retry` raises it.
+                        format: int64
+                        maximum: 4294967295.0
+                        minimum: 0.0
+                        nullable: true
+                        type: integer
                       canary:
                         description: If set, the new module first handles only some of the objects.
                         nullable: true
@@ -5438,6 +5763,44 @@ spec:
                             maximum: 99.0
                             minimum: 1.0
                             type: integer
+                          steps:
+                            description: >-
+                              Rising percentages, which replace `percent`. Each step lasts for `duration`,
+                              and until the sets of its objects are ready.
+                            items:
+                              format: int64
+                              maximum: 100.0
+                              minimum: 1.0
+                              type: integer
+                            maxItems: 20
+                            type: array
+                        type: object
+                      rehearse:
+                        description: >-
+                          If set, the hosts plan each new revision for every object before it runs. A
+                          revision is the module with `spec.parameters`.
+                        nullable: true
+                        properties:
+                          holdOn:
+                            default:
+                            - Restart
+                            - Delete
+                            - Failure
+                            - Unknown
+                            description: >-
+                              The effects that hold the rollout until `approved` names the revision. `Update`
+                              includes `Restart`.
+                            items:
+                              description: What a new revision does to an object.
+                              enum:
+                              - Delete
+                              - Restart
+                              - Update
+                              - Create
+                              - Unknown
+                              - Failure
+                              type: string
+                            type: array
                         type: object
                     type: object
                   source:
@@ -5580,6 +5943,21 @@ spec:
                     rollout:
                       description: The rollout strategy for a new module. Valid only in `spec.module`.
                       properties:
+                        approved:
+                          description: >-
+                            The revision that may proceed although its rehearsal holds it, as
+                            `status.rollout.revision` names it. `configurator rollout approve` sets it.
+                          nullable: true
+                          type: string
+                        attempt:
+                          description: >-
+                            Raise this number to try a module again that the hosts have rolled back.
+                            `configurator rollout retry` raises it.
+                          format: int64
+                          maximum: 4294967295.0
+                          minimum: 0.0
+                          nullable: true
+                          type: integer
                         canary:
                           description: If set, the new module first handles only some of the objects.
                           nullable: true
@@ -5616,6 +5994,44 @@ spec:
                               maximum: 99.0
                               minimum: 1.0
                               type: integer
+                            steps:
+                              description: >-
+                                Rising percentages, which replace `percent`. Each step lasts for `duration`,
+                                and until the sets of its objects are ready.
+                              items:
+                                format: int64
+                                maximum: 100.0
+                                minimum: 1.0
+                                type: integer
+                              maxItems: 20
+                              type: array
+                          type: object
+                        rehearse:
+                          description: >-
+                            If set, the hosts plan each new revision for every object before it runs. A
+                            revision is the module with `spec.parameters`.
+                          nullable: true
+                          properties:
+                            holdOn:
+                              default:
+                              - Restart
+                              - Delete
+                              - Failure
+                              - Unknown
+                              description: >-
+                                The effects that hold the rollout until `approved` names the revision. `Update`
+                                includes `Restart`.
+                              items:
+                                description: What a new revision does to an object.
+                                enum:
+                                - Delete
+                                - Restart
+                                - Update
+                                - Create
+                                - Unknown
+                                - Failure
+                                type: string
+                              type: array
                           type: object
                       type: object
                     source:
@@ -6649,6 +7065,48 @@ spec:
                           maximum: 4294967295.0
                           minimum: 0.0
                           type: integer
+                        cohort:
+                          description: The state of the canary's objects on this host.
+                          nullable: true
+                          properties:
+                            deferred:
+                              default: 0
+                              description: The number of objects that wait only for the promotion.
+                              format: int64
+                              maximum: 4294967295.0
+                              minimum: 0.0
+                              type: integer
+                            example:
+                              description: One of those objects, and what it waits for.
+                              nullable: true
+                              type: string
+                            fit:
+                              default: 0
+                              description: The number of objects that do not fail on the stable module.
+                              format: int64
+                              maximum: 4294967295.0
+                              minimum: 0.0
+                              type: integer
+                            isSpareFit:
+                              default: false
+                              description: True if that object does not fail on the stable module.
+                              type: boolean
+                            name:
+                              default: ""
+                              description: The revision and the step that the counts are about.
+                              type: string
+                            spare:
+                              description: The uid of an object that the canary could add.
+                              nullable: true
+                              type: string
+                            unready:
+                              default: 0
+                              description: The number of objects that the step waits for.
+                              format: int64
+                              maximum: 4294967295.0
+                              minimum: 0.0
+                              type: integer
+                          type: object
                         digest:
                           description: The digest of the canary module.
                           type: string
@@ -6658,6 +7116,11 @@ spec:
                           maximum: 4294967295.0
                           minimum: 0.0
                           type: integer
+                        faulty:
+                          description: Up to three objects with a faulty run on this host, each with its error.
+                          items:
+                            type: string
+                          type: array
                         objects:
                           description: >-
                             The number of objects that the canary handles on this host. Absent until the
@@ -6912,11 +7375,22 @@ spec:
                       description: The last canary that the host rolled back. The other hosts roll it back as well.
                       nullable: true
                       properties:
+                        attempt:
+                          description: The value of `spec.module.rollout.attempt`.
+                          format: int64
+                          maximum: 4294967295.0
+                          minimum: 0.0
+                          nullable: true
+                          type: integer
                         digest:
                           description: The digest of the canary module.
                           type: string
                         message:
                           description: The reason for the rollback.
+                          type: string
+                        revision:
+                          description: With a rehearsal, the revision. The module can then run with other parameters.
+                          nullable: true
                           type: string
                       required:
                       - digest
@@ -7017,6 +7491,10 @@ spec:
                 description: The digest of the previous module.
                 nullable: true
                 type: string
+              previousRevision:
+                description: With a rehearsal, the previous revision.
+                nullable: true
+                type: string
               retrying:
                 description: >-
                   Objects whose last attempt failed, and that have attempts left. The list has at
@@ -7066,21 +7544,163 @@ spec:
                   - uid
                   type: object
                 type: array
+              revision:
+                description: "With a rehearsal, the running revision: the module with its parameters."
+                nullable: true
+                type: string
               rolledBack:
-                description: >-
-                  The last canary that the host rolled back. Its module does not become a canary
-                  again.
+                description: |-
+                  The last canary that the host rolled back. Its module does not become a canary again, unless you raise
+                  `spec.module.rollout.attempt`.
                 nullable: true
                 properties:
+                  attempt:
+                    description: The value of `spec.module.rollout.attempt`.
+                    format: int64
+                    maximum: 4294967295.0
+                    minimum: 0.0
+                    nullable: true
+                    type: integer
                   digest:
                     description: The digest of the canary module.
                     type: string
                   message:
                     description: The reason for the rollback.
                     type: string
+                  revision:
+                    description: With a rehearsal, the revision. The module can then run with other parameters.
+                    nullable: true
+                    type: string
                 required:
                 - digest
                 - message
+                type: object
+              rollout:
+                description: >-
+                  The rollout in progress, or the last one. A canary without steps or a rehearsal
+                  has it only if the hosts have added an object.
+                nullable: true
+                properties:
+                  added:
+                    description: The uids of the objects that the canary handles beyond its percentage.
+                    items:
+                      type: string
+                    type: array
+                  attempt:
+                    description: The value of `spec.module.rollout.attempt`.
+                    format: int64
+                    maximum: 4294967295.0
+                    minimum: 0.0
+                    nullable: true
+                    type: integer
+                  from:
+                    default: ""
+                    description: The revision that it replaces.
+                    type: string
+                  message:
+                    default: ""
+                    description: What the rollout does or waits for.
+                    type: string
+                  rehearsal:
+                    description: The result of the rehearsal.
+                    nullable: true
+                    properties:
+                      broken:
+                        default: 0
+                        description: The number of objects that fail alike on both revisions.
+                        format: int64
+                        maximum: 4294967295.0
+                        minimum: 0.0
+                        type: integer
+                      effects:
+                        description: The effects, the gravest first. An object can have several.
+                        items:
+                          description: The objects on which a new revision has one effect.
+                          properties:
+                            effect:
+                              description: The effect.
+                              enum:
+                              - Delete
+                              - Restart
+                              - Update
+                              - Create
+                              - Unknown
+                              - Failure
+                              type: string
+                            examples:
+                              description: Up to three of the watched objects.
+                              items:
+                                type: string
+                              type: array
+                            kind:
+                              description: The kind of what is written, or the kind of fault.
+                              type: string
+                            objects:
+                              description: The number of watched objects.
+                              format: int64
+                              maximum: 4294967295.0
+                              minimum: 0.0
+                              type: integer
+                            paths:
+                              description: Up to three of the changed paths.
+                              items:
+                                type: string
+                              type: array
+                          required:
+                          - effect
+                          - objects
+                          type: object
+                        type: array
+                      generation:
+                        default: 0
+                        description: The generation of the Configurator that the hosts have rehearsed.
+                        format: int64
+                        type: integer
+                      objects:
+                        default: 0
+                        description: The number of planned objects.
+                        format: int64
+                        maximum: 4294967295.0
+                        minimum: 0.0
+                        type: integer
+                      time:
+                        default: ""
+                        description: The time at which the rehearsal ended.
+                        type: string
+                      unchanged:
+                        default: 0
+                        description: The number of objects that stay as they are.
+                        format: int64
+                        maximum: 4294967295.0
+                        minimum: 0.0
+                        type: integer
+                      witnesses:
+                        description: The uids of changed objects. Each step of the canary takes one more of them.
+                        items:
+                          type: string
+                        type: array
+                    type: object
+                  revision:
+                    default: ""
+                    description: The new revision. Without a rehearsal, this is the digest of the module.
+                    type: string
+                  stage:
+                    default: Rehearsing
+                    description: The stage.
+                    enum:
+                    - Rehearsing
+                    - Held
+                    - Canary
+                    - Halted
+                    - Promoted
+                    type: string
+                  step:
+                    description: The number of the canary's step, from 1.
+                    format: int64
+                    maximum: 255.0
+                    minimum: 0.0
+                    nullable: true
+                    type: integer
                 type: object
               secureRandom:
                 description: The secure random numbers that the running modules get.

@@ -1,7 +1,9 @@
 //! The admin socket, on which `configurator plan` and `configurator undo` reach a running host.
 //!
 //! Each connection carries one request and one response, in length-prefixed frames. If the request includes a module, the client sends the
-//! module in a separate frame.
+//! module in a separate frame. For a host in a Pod, [`pod`] carries the same frames.
+
+pub mod pod;
 
 use std::fs::Permissions;
 use std::os::unix::fs::{FileTypeExt as _, PermissionsExt as _};
@@ -14,6 +16,7 @@ use configurator_host::modules::MAX_MODULE_SIZE;
 use configurator_host::preview::{Preview, PreviewRequest, Previewer};
 use futures::{SinkExt as _, StreamExt as _};
 use serde::{Deserialize, Serialize};
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{UnixListener, UnixStream};
 use tokio_util::codec::{Framed, LengthDelimitedCodec};
 use tokio_util::task::AbortOnDropHandle;
@@ -123,24 +126,48 @@ async fn handle_connection(stream: UnixStream, previewer: &Previewer) -> Result<
         .await?)
 }
 
-/// Requests a preview from the host that these settings describe. With `executes`, the host also executes the undo.
-///
-/// # Errors
-/// Fails if the host is unreachable or cannot compute the preview.
-pub async fn request_preview(
-    settings: &Settings,
+/// The way to a running host.
+#[derive(Clone)]
+pub enum Host {
+    /// The path of its socket.
+    Local(PathBuf),
+    /// Any of the hosts in a cluster.
+    InPod(Box<pod::Pods>),
+}
+
+impl Host {
+    /// Requests a preview. With `executes`, the host also executes the undo.
+    ///
+    /// # Errors
+    /// Fails if the host is unreachable or cannot compute the preview.
+    pub async fn preview(&self, request: PreviewRequest, executes: bool) -> Result<Preview> {
+        let response = match self {
+            Self::InPod(pods) => pods.exchange(request, executes).await?,
+            Self::Local(path) => {
+                let stream = UnixStream::connect(path)
+                    .await
+                    .with_context(|| unreachable_at(path))?;
+                exchange(stream, request, executes).await?
+            }
+        };
+        serde_json::from_slice::<Result<Preview, String>>(&response)?
+            .map_err(|message| anyhow!("{}", Escaped(message)))
+    }
+}
+
+fn unreachable_at(path: &Path) -> String {
+    format!(
+        "cannot reach a host at {}; start it with `configurator run`",
+        path.display()
+    )
+}
+
+/// Sends a request, and returns the response.
+async fn exchange(
+    stream: impl AsyncRead + AsyncWrite + Unpin,
     mut request: PreviewRequest,
     executes: bool,
-) -> Result<Preview> {
-    let path = path_of(settings).context(
-        "planning requires a running host; specify it with --data-dir, --admin-socket or --config",
-    )?;
-    let stream = UnixStream::connect(&path).await.with_context(|| {
-        format!(
-            "cannot reach a host at {}; start it with `configurator run`",
-            path.display()
-        )
-    })?;
+) -> Result<Vec<u8>> {
     let mut frames = framed(stream);
     let deadline = Duration::from_secs(request.timeout_seconds).saturating_add(TRANSFER_TIMEOUT);
     let module = request.module.take();
@@ -157,20 +184,20 @@ pub async fn request_preview(
             .await
             .context("the host sent no plan; see its log")
     };
-    let response = tokio::time::timeout(deadline, exchange)
+    tokio::time::timeout(deadline, exchange)
         .await
-        .context("the host did not respond in time")??;
-    serde_json::from_slice::<Result<Preview, String>>(&response)?
-        .map_err(|message| anyhow!("{}", Escaped(message)))
+        .context("the host did not respond in time")?
 }
 
-fn framed(stream: UnixStream) -> Framed<UnixStream, LengthDelimitedCodec> {
+fn framed<S: AsyncRead + AsyncWrite>(stream: S) -> Framed<S, LengthDelimitedCodec> {
     LengthDelimitedCodec::builder()
         .max_frame_length(MAX_MODULE_SIZE as usize)
         .new_framed(stream)
 }
 
-async fn receive(frames: &mut Framed<UnixStream, LengthDelimitedCodec>) -> Result<Vec<u8>> {
+async fn receive(
+    frames: &mut Framed<impl AsyncRead + Unpin, LengthDelimitedCodec>,
+) -> Result<Vec<u8>> {
     Ok(frames
         .next()
         .await

@@ -30,7 +30,7 @@ pub struct ConsoleArgs {
     port: Option<u16>,
     #[command(flatten)]
     #[serde(skip)]
-    connection: ConnectionArgs,
+    pods: admin::pod::Pods,
     /// Show only this namespace. Default: all namespaces if you may list their Configurators, or else the namespace of the context.
     #[arg(short, long, value_name = "NAMESPACE")]
     #[serde(skip)]
@@ -76,7 +76,11 @@ pub fn console(args: &ConsoleArgs) -> Result<ExitCode> {
             .clone_from(&settings.sharding.namespace);
         options.modules.clone_from(&args.modules);
         options.recordings = settings.recordings_folder();
-        options.planner = Some(Arc::new(AdminPlanner(settings)));
+        let host = admin::path_of(&settings).map_or_else(
+            || admin::Host::InPod(Box::new(args.pods.clone())),
+            admin::Host::Local,
+        );
+        options.planner = Some(Arc::new(AdminPlanner(host)));
         let mut signals = StopSignals::listen()?;
         let console = bind(options, args.port.unwrap_or(0)).await?;
         tokio::select! {
@@ -129,7 +133,7 @@ async fn bind(mut options: Options, port: u16) -> Result<Console> {
 
 /// Connects to the embedded API of the data folder, or else to the cluster of the user's kubeconfig.
 async fn connect(args: &ConsoleArgs, settings: &Settings) -> Result<Options> {
-    let connection = &args.connection;
+    let connection = &args.pods.cluster;
     let is_cluster =
         connection.kubeconfig.is_some() || connection.context.is_some() || settings.is_cluster();
     match &settings.data_dir {
@@ -178,16 +182,21 @@ fn server_name(config: &kube::Config) -> String {
 }
 
 /// The host behind an admin socket.
-struct AdminPlanner(Settings);
+struct AdminPlanner(admin::Host);
 
 impl Planner for AdminPlanner {
     fn is_reachable(&self) -> bool {
-        admin::path_of(&self.0).is_some_and(|path| access(path, Access::WRITE_OK).is_ok())
+        match &self.0 {
+            admin::Host::Local(path) => access(path, Access::WRITE_OK).is_ok(),
+            // Only the attempt can tell, and its error says what is missing.
+            admin::Host::InPod(_) => true,
+        }
     }
 
     fn preview(&self, request: PreviewRequest) -> BoxFuture<'_, Result<Preview, String>> {
         Box::pin(async move {
-            admin::request_preview(&self.0, request, false)
+            self.0
+                .preview(request, false)
                 .await
                 .map_err(|error| format!("{error:#}"))
         })

@@ -31,7 +31,9 @@ const GROUPS: &[Group] = &[
     },
     Group {
         heading: "Control Configurators",
-        names: &["retry", "suspend", "resume", "rollback", "undo", "release"],
+        names: &[
+            "retry", "suspend", "resume", "rollout", "rollback", "undo", "release",
+        ],
     },
     Group {
         heading: "Control workflows",

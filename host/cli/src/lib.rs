@@ -79,7 +79,9 @@ use std::process::ExitCode;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use configurator_guest::compiler::compile;
 
-use self::configurators::{ConfiguratorArgs, control, events, get, logs, rollback, status};
+use self::configurators::{
+    ConfiguratorArgs, control, events, get, logs, rollback, rollout, status,
+};
 use self::connection::NamespaceArgs;
 use self::errors::{explain, print_usage};
 pub use self::user_cache::default_module_cache;
@@ -152,6 +154,7 @@ enum Command {
     /// Resume a suspended Configurator.
     Resume(ConfiguratorArgs),
     /// Pin a Configurator to its previous module.
+    Rollout(rollout::RolloutArgs),
     Rollback(rollback::RollbackArgs),
     /// Inspect and control the machines of objects.
     Flow(flow::FlowArgs),
@@ -177,6 +180,8 @@ enum Command {
     Plan(plan::PlanArgs),
     /// Restore an earlier revision of a set, and hold the set at that revision.
     Undo(plan::UndoArgs),
+    #[command(hide = true)]
+    AdminRelay(plan::RelayArgs),
     /// Back up, move and recover the stores of stopped hosts.
     #[command(subcommand)]
     Store(store::StoreCommand),
@@ -275,6 +280,7 @@ pub fn main() -> ExitCode {
         Command::Release(args) => configurators::release::release(&args),
         Command::Suspend(args) => control::set_suspended(&args, true),
         Command::Resume(args) => control::set_suspended(&args, false),
+        Command::Rollout(args) => rollout::rollout(&args),
         Command::Rollback(args) => rollback::rollback(&args),
         Command::Flow(args) => flow::flow(&args),
         Command::Approve {
@@ -286,6 +292,7 @@ pub fn main() -> ExitCode {
         Command::Sets(args) => sets::sets(&args),
         Command::Plan(args) => plan::plan(args),
         Command::Undo(args) => plan::undo(args),
+        Command::AdminRelay(args) => plan::relay(&args),
         Command::Restore(args) => restore::restore(&args),
         Command::Store(command) => store::store(&command),
         Command::Migrate(args) => migrate::migrate(&args),

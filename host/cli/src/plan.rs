@@ -25,6 +25,8 @@ use crate::{admin, manifests};
 
 /// The exit code of a plan with changes.
 const CHANGES: u8 = 2;
+const NO_SOCKET: &str =
+    "planning requires a running host, and its settings have neither admin_socket nor data_dir";
 
 /// Show the changes that a running host would make.
 #[derive(Args)]
@@ -69,13 +71,23 @@ pub struct UndoArgs {
     common: CommonArgs,
 }
 
+/// Join the standard streams to the admin socket. `plan` and `undo` run this in the Pod of a host.
+#[derive(Args)]
+pub struct RelayArgs {
+    /// Settings file of the host.
+    #[arg(long, value_name = "FILE", env = "CONFIGURATOR_CONFIG")]
+    config: Option<PathBuf>,
+}
+
 #[derive(Args)]
 struct CommonArgs {
     #[command(flatten)]
     host: HostArgs,
-    /// Settings file of the host.
+    /// Settings file of a local host. Without a local host, the command asks one in a Pod, which needs kubectl and the permission pods/exec.
     #[arg(long, value_name = "FILE", env = "CONFIGURATOR_CONFIG")]
     config: Option<PathBuf>,
+    #[command(flatten)]
+    pods: admin::pod::Pods,
     /// Send Kubernetes requests as this user. The host needs permission to impersonate the user.
     #[arg(long = "as", value_name = "USER")]
     user: Option<String>,
@@ -180,6 +192,16 @@ pub fn undo(args: UndoArgs) -> Result<ExitCode> {
     Ok(code)
 }
 
+/// Relays one request to the host with these settings.
+///
+/// # Errors
+/// Fails if the host has no socket, or is unreachable.
+pub fn relay(args: &RelayArgs) -> Result<ExitCode> {
+    let settings = Settings::read(args.config.as_deref(), &serde_json::json!({}))?;
+    admin::pod::relay(&admin::path_of(&settings).context(NO_SOCKET)?)?;
+    Ok(ExitCode::SUCCESS)
+}
+
 impl CommonArgs {
     fn show(&self, request: PreviewRequest, executes: bool) -> Result<ExitCode> {
         let preview = self.request(request, executes)?;
@@ -217,6 +239,12 @@ impl CommonArgs {
 
     fn request(&self, request: PreviewRequest, executes: bool) -> Result<Preview> {
         let settings = Settings::read(self.config.as_deref(), &self.host)?;
+        let host = match admin::path_of(&settings) {
+            Some(path) => admin::Host::Local(path),
+            // The file may be about another cluster than the kubeconfig.
+            None if self.config.is_some() => bail!(NO_SOCKET),
+            None => admin::Host::InPod(Box::new(self.pods.clone())),
+        };
         let request = PreviewRequest {
             user: self.user.clone(),
             groups: self.groups.clone(),
@@ -226,7 +254,7 @@ impl CommonArgs {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()?;
-        runtime.block_on(admin::request_preview(&settings, request, executes))
+        runtime.block_on(host.preview(request, executes))
     }
 
     fn print(&self, preview: &Preview) -> Result<()> {

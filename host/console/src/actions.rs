@@ -109,10 +109,24 @@ pub(crate) async fn for_configurator(reader: &Reader, configurator: &Configurato
             offer(Action::Suspend, None),
         ],
     };
-    if let Ok(digest) = control::rollback_target(configurator, None) {
+    if let Some(rollout) = control::held_rollout(configurator) {
+        let summary = (rollout.rehearsal.as_ref())
+            .map(|rehearsal| rehearsal.summary())
+            .unwrap_or_default();
+        offers.push(offer(
+            Action::Approve,
+            Some(format!("Roll out {}? {summary}.", rollout.revision)),
+        ));
+    }
+    if let Ok((digest, revision)) = control::rollback_target(configurator, None) {
+        let parameters = revision
+            .map(|name| format!(", with the parameters of {name}"))
+            .unwrap_or_default();
         offers.push(offer(
             Action::RollBack,
-            Some(format!("Pin all objects to the module {digest}?")),
+            Some(format!(
+                "Pin all objects to the module {digest}{parameters}?"
+            )),
         ));
     }
     offers
@@ -247,7 +261,8 @@ async fn change(
             control::set_suspended(client, configurator, action == Action::Suspend).await?
         }
         Action::RollBack => drop(control::roll_back(client, configurator, None).await?),
-        Action::Approve | Action::Cancel | Action::Skip => return Err(not_offered()),
+        Action::Approve => drop(control::approve(client, configurator, None).await?),
+        Action::Cancel | Action::Skip => return Err(not_offered()),
     }
     Ok(action.name())
 }

@@ -32,6 +32,8 @@ pub(crate) enum Cause {
     MemberFailed,
     Outdated,
     RolledBack,
+    RolloutHalted,
+    RolloutHeld,
     Degraded,
     MemberNotReady,
     SetHeld,
@@ -100,6 +102,8 @@ impl Cause {
             "QuotaExceeded" => Some(Self::Quota),
             "RolledBack" => Some(Self::RolledBack),
             "Pinned" => Some(Self::Overridden),
+            "RolloutHeld" => Some(Self::RolloutHeld),
+            "RolloutHalted" => Some(Self::RolloutHalted),
             "StateKeyLost" | "StateKeyReplaced" => Some(Self::StateKey),
             "ObjectsRestored" => Some(Self::Restored),
             "SourceUnavailable" => Some(Self::Server),
@@ -156,6 +160,8 @@ impl Cause {
             Self::Step => "Step failed",
             Self::MemberFailed => "Member failed",
             Self::RolledBack => "Canary rolled back",
+            Self::RolloutHalted => "Rollout halted",
+            Self::RolloutHeld => "Rollout needs an approval",
             Self::Degraded => "Configurator degraded",
             Self::MemberNotReady => "Member not ready",
             Self::SetHeld => "Set needs a decision",
@@ -218,6 +224,12 @@ impl Cause {
             }
             Self::RolledBack => {
                 "Publish a corrected module. `configurator replay --module` compares it with recorded runs."
+            }
+            Self::RolloutHalted => {
+                "Mend the object that the message names, publish a corrected revision, or roll back."
+            }
+            Self::RolloutHeld => {
+                "Review the rehearsal on the Configurator's page. `configurator plan` shows each change."
             }
             Self::Degraded => {
                 "Correct what the message names. The Configurator keeps running meanwhile."

@@ -234,6 +234,7 @@ fn finding_of_condition(condition: &Condition, all: &[Condition]) -> Option<Find
         ("Degraded", _, "SinkUnavailable") if has("StoresAvailable") || has("ServersAvailable") => {
             return None;
         }
+        ("ParametersCurrent", _, "ParametersKept") => return None,
         ("Ready" | "Degraded", _, "WatchFailed") if has("Watching") => return None,
         ("Effective", "False", "FieldsOverridden") => Cause::Overridden,
         ("Reconciling" | "Stalled" | "ModuleLoaded" | "Bootstrapped" | "Effective", _, _)

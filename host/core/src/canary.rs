@@ -3,6 +3,7 @@
 #[doc(hidden)]
 pub mod health;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use sha2::{Digest as _, Sha256};
@@ -47,12 +48,47 @@ impl Fraction {
     /// Returns whether the object with this uid is in the fraction. A larger fraction has all objects of a smaller one.
     #[must_use]
     pub fn contains(self, uid: &str) -> bool {
-        let digest = Sha256::digest(uid.as_bytes());
-        let number = digest
-            .iter()
-            .take(8)
-            .fold(0_u64, |number, byte| (number << 8) | u64::from(*byte));
-        number % 100 < u64::from(self.percent)
+        position(uid).0 < u64::from(self.percent)
+    }
+}
+
+/// Returns the place of an object in the order in which a growing canary takes the objects. The first part is below 100.
+pub(crate) fn position(uid: &str) -> (u64, u64) {
+    let digest = Sha256::digest(uid.as_bytes());
+    let number = digest
+        .iter()
+        .take(8)
+        .fold(0_u64, |number, byte| (number << 8) | u64::from(*byte));
+    (number % 100, number / 100)
+}
+
+/// The objects that a canary handles: a fraction, and those that the hosts have added to it.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Cohort {
+    /// The fraction.
+    pub fraction: Fraction,
+    /// The uids of the further objects.
+    pub added: Arc<[String]>,
+    /// A text that tells reports about this canary and these objects from earlier ones.
+    pub name: Arc<str>,
+}
+
+impl Cohort {
+    /// Returns whether the canary handles the object with this uid.
+    #[must_use]
+    pub fn contains(&self, uid: &str) -> bool {
+        self.fraction.contains(uid) || self.added.iter().any(|added| added == uid)
+    }
+}
+
+impl From<Fraction> for Cohort {
+    fn from(fraction: Fraction) -> Self {
+        Self {
+            fraction,
+            added: Arc::default(),
+            name: Arc::default(),
+        }
     }
 }
 

@@ -69,6 +69,8 @@ pub mod records;
 pub mod restore;
 pub mod retry;
 pub mod ring;
+#[doc(hidden)]
+pub mod rollout;
 pub mod rounds;
 pub mod run;
 pub mod service_account;

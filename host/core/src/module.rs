@@ -4,6 +4,8 @@ use std::any::Any;
 use std::fmt;
 use std::sync::Arc;
 
+use crate::document::Document;
+
 /// The module that a run started with. The run keeps it to the end, even if the host swaps modules, so a run never mixes two modules.
 ///
 /// The host's representation of the module is opaque to this crate. It lives as long as any run holds it.
@@ -11,6 +13,7 @@ use std::sync::Arc;
 pub struct RunModule {
     digest: Arc<str>,
     module: Arc<dyn Any + Send + Sync>,
+    parameters: Option<Document>,
 }
 
 impl RunModule {
@@ -20,7 +23,22 @@ impl RunModule {
         Self {
             digest: digest.into(),
             module,
+            parameters: None,
         }
+    }
+
+    /// Gives the runs of this module other parameters than those of their Configurator.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_parameters(self, parameters: Option<Document>) -> Self {
+        Self { parameters, ..self }
+    }
+
+    /// Returns the module's own parameters, if it has any.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn parameters(&self) -> Option<&Document> {
+        self.parameters.as_ref()
     }
 
     /// Returns the digest: `sha256:` and 64 hexadecimal digits. Empty if this value holds no module.

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::canary::Fraction;
+use crate::canary::Cohort;
 use crate::configurator::Configurator;
 use crate::handler::WatchEvent;
 use crate::parking::{Server, UnavailableReason};
@@ -20,6 +20,8 @@ use crate::run::{Chain, RunMember};
 use crate::time::Timestamp;
 
 pub use canary::CanaryObjects;
+#[doc(hidden)]
+pub use canary::CohortObject;
 pub use cause::RunCause;
 pub use counts::{Counts, DelayedObject};
 pub use objects::ObjectObservation;
@@ -193,7 +195,7 @@ pub struct Queue<R> {
     seed: u64,
     shards: u16,
     /// The fraction of objects that the canary handles, or `None` without a canary.
-    canary: Option<Fraction>,
+    canary: Option<Cohort>,
     /// The states are boxed, because a sorted listing leaves the nodes of the map half empty.
     objects: BTreeMap<ObjectRef, Box<ObjectState>>,
     open_batches: BTreeMap<Lane, OpenBatch>,

@@ -38,7 +38,7 @@ impl Trigger {
             Chain::Phases => ("phases", member.content.bytes()),
             Chain::Deletion => ("deletion", [0; 16]),
         };
-        let parameters = run.configurator().parameters.as_str();
+        let parameters = run.parameters().as_str();
         Self {
             scope: chain.to_owned(),
             digest: digest_of([&content, parameters.as_bytes(), module]),

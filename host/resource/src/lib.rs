@@ -22,6 +22,7 @@ mod parameters;
 mod pipeline;
 pub mod policy;
 mod reading;
+mod rollout;
 mod scope;
 mod secure_random;
 mod sets;
@@ -63,12 +64,15 @@ pub use self::endpoint::{
 pub use self::limits::{LimitsSpec, RetrySpec};
 use self::machine::{MachineSpec, any_object};
 pub use self::module::{
-    CanarySpec, ConfigMapSpec, DeclaredModule, InstancePolicySpec, ModuleSpec, OciSpec,
-    RolloutSpec, SecretReference,
+    ConfigMapSpec, DeclaredModule, InstancePolicySpec, ModuleSpec, OciSpec, SecretReference,
 };
 pub use self::parameters::{ParametersReference, ParametersSourceSpec};
 pub use self::pipeline::PipelineStepSpec;
 pub use self::reading::parse;
+pub use self::rollout::{
+    CanarySpec, CohortStatus, EffectSpec, EffectStatus, RehearsalStatus, RehearseSpec, RolloutSpec,
+    RolloutStatus, StageStatus,
+};
 pub use self::scope::{get, is_configurator, key_of, kind_of, read, segment_of};
 pub use self::secure_random::{SecureRandomSpec, SecureRandomStatus};
 pub use self::sets::{SetsSpec, UndoSpec};

@@ -6,6 +6,7 @@ use kube::core::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::rollout::RolloutSpec;
 use crate::source::{SourceConfigMapSpec, SourceSpec};
 
 /// The source of the module. Set exactly one of `file`, `configMap`, `oci` and `source`.
@@ -169,48 +170,6 @@ impl SecretReference {
     }
 }
 
-/// The rollout strategy for a new module: all objects at once, or some objects first.
-#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
-#[serde(rename_all = "camelCase")]
-pub struct RolloutSpec {
-    /// If set, the new module first handles only some of the objects.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub canary: Option<CanarySpec>,
-}
-
-impl RolloutSpec {
-    /// Returns whether a new module handles all objects at once.
-    #[must_use]
-    pub const fn is_at_once(&self) -> bool {
-        self.canary.is_none()
-    }
-}
-
-/// The settings of a canary, which is a new module that handles only some of the objects. The host later promotes the canary to all
-/// objects, or rolls it back.
-#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
-#[serde(rename_all = "camelCase")]
-pub struct CanarySpec {
-    /// The percentage of objects that the canary handles. The host selects the objects by a hash of their uids.
-    #[serde(default = "default_canary_percent")]
-    #[schemars(range(min = 1, max = 99))]
-    pub percent: u8,
-    /// The minimum time before the host promotes the canary.
-    #[serde(default = "default_canary_duration")]
-    #[serde(deserialize_with = "crate::duration::required")]
-    #[schemars(regex(pattern = crate::duration::PATTERN))]
-    pub duration: Duration,
-    /// The minimum number of finished runs before the host promotes the canary. In a machine, the host counts entries (invocations of
-    /// handlers) instead. If the canary handles fewer objects than this, one run per object is enough.
-    #[serde(default = "default_canary_runs")]
-    pub min_runs: u32,
-    /// The maximum percentage of faulty runs, such as runs whose handler returns an error. The host rolls back a canary that exceeds this
-    /// value.
-    #[serde(default = "default_canary_faults")]
-    #[schemars(range(max = 100))]
-    pub max_faults: u8,
-}
-
 /// The lifetime of a module instance.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum InstancePolicySpec {
@@ -224,22 +183,6 @@ pub enum InstancePolicySpec {
 
 fn default_module_key() -> String {
     "module.wasm".to_owned()
-}
-
-const fn default_canary_percent() -> u8 {
-    10
-}
-
-fn default_canary_duration() -> Duration {
-    std::time::Duration::from_secs(10 * 60).into()
-}
-
-const fn default_canary_runs() -> u32 {
-    20
-}
-
-const fn default_canary_faults() -> u8 {
-    5
 }
 
 fn default_oci_interval() -> Duration {

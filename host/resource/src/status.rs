@@ -5,6 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::cause::Cause;
+use crate::rollout::{CohortStatus, RolloutStatus};
 use crate::secure_random::SecureRandomStatus;
 
 /// The state of a Configurator, as its hosts report it.
@@ -26,13 +27,23 @@ pub struct ConfiguratorStatus {
     /// The digest of the previous module.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub previous_module_digest: Option<String>,
+    /// With a rehearsal, the running revision: the module with its parameters.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revision: Option<String>,
+    /// With a rehearsal, the previous revision.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub previous_revision: Option<String>,
+    /// The rollout in progress, or the last one. A canary without steps or a rehearsal has it only if the hosts have added an object.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rollout: Option<Box<RolloutStatus>>,
     /// The secure random numbers that handlers get. `Mixed` means that the modules of a pipeline or of a canary differ.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secure_random: Option<SecureRandomStatus>,
     /// The canary in progress, if any. A canary is a new module that handles some of the objects, while the stable module handles the rest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<CanaryStatus>,
-    /// The last canary that the host rolled back. Its module does not become a canary again.
+    /// The last canary that the host rolled back. Its module does not become a canary again, unless you raise
+    /// `spec.module.rollout.attempt`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rolled_back: Option<RolledBackStatus>,
     /// The conditions Ready, Reconciling, Stalled, ModuleLoaded, Bootstrapped, Degraded and Permitted. Further conditions appear while they
@@ -105,6 +116,12 @@ pub struct HostCanaryStatus {
     pub objects: Option<u32>,
     /// The number of the canary's objects on this host that have not finished a canary run yet.
     pub awaited: u32,
+    /// The state of the canary's objects on this host.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cohort: Option<CohortStatus>,
+    /// Up to three objects with a faulty run on this host, each with its error.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub faulty: Vec<String>,
 }
 
 /// A canary that the host rolled back.
@@ -115,6 +132,12 @@ pub struct RolledBackStatus {
     pub digest: String,
     /// The reason for the rollback.
     pub message: String,
+    /// With a rehearsal, the revision. The module can then run with other parameters.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revision: Option<String>,
+    /// The value of `spec.module.rollout.attempt`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub attempt: Option<u32>,
 }
 
 /// The status that one of several hosts reports for its objects.

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use configurator_core::ceiling::Ceiling;
 use configurator_core::configurator::Configurator;
-use kube::ResourceExt as _;
 
 use crate::declaration::permissions::WatchedResource;
 use crate::resource::machine::{ErrorActionSpec, NodeRetrySpec, StatePlaceSpec, StateSpec};
@@ -15,7 +14,7 @@ use crate::resource::{
     self, ConfiguratorSpec, DeletionBySpec, DeletionSpec, EventSpec, InstancePolicySpec,
     LimitsSpec, RetrySpec,
 };
-use crate::rollout::canary::ROLLBACK_ANNOTATION;
+use crate::rollout::canary::is_rollback;
 
 /// The maximum number of fields that the condition names.
 const MAX_NAMED: usize = 24;
@@ -73,8 +72,7 @@ impl Overrides {
         newest: &resource::Configurator,
         is_suspended: Option<bool>,
     ) -> Self {
-        let pinned = newest.spec.module.digest.as_ref();
-        self.overridden(pinned.is_some() && pinned == newest.annotations().get(ROLLBACK_ANNOTATION), "spec.module", "`configurator rollback` has pinned the module, so its source and rollout do not apply (remove spec.module.digest to end that)");
+        self.overridden(is_rollback(newest), "spec.module", "`configurator rollback` has pinned the module, so its source and rollout do not apply (remove spec.module.digest to end that)");
         self.overridden(
             is_suspended == Some(false) && newest.spec.suspend,
             "spec.suspend",

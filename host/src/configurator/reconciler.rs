@@ -8,6 +8,7 @@ mod account;
 mod admission;
 mod attempt;
 mod check;
+mod choose;
 mod claim;
 mod diagnosis;
 mod events;
@@ -48,7 +49,7 @@ pub use self::load::check_memory;
 pub use self::modules::check_module;
 use self::release::Finalizers;
 use self::reload::Loads;
-use self::rollout::CanaryState;
+use self::rollout::{Rollouts, StoredRollout};
 use self::source::SourcePoll;
 use self::terminating::Terminating;
 pub use self::webhooks::check_webhook_handlers;
@@ -110,7 +111,7 @@ pub(crate) struct Reconciler {
     loads: Loads,
     last_good: LastGood,
     source: SourcePoll,
-    canary: CanaryState,
+    rollouts: Rollouts,
     claim: Claim,
     finalizers: Finalizers,
     terminating: Terminating,
@@ -132,7 +133,7 @@ impl Reconciler {
         host: Arc<HostContext>,
         tasks: Tasks,
         desired: ResourceReceiver,
-        host_statuses: HostStatuses,
+        (host_statuses, stored_rollout): (HostStatuses, StoredRollout),
         reporter: Reporter,
         leaving: CancellationToken,
     ) -> Self {
@@ -174,7 +175,7 @@ impl Reconciler {
             loads: Loads::default(),
             last_good: LastGood::default(),
             source: SourcePoll::default(),
-            canary: CanaryState::default(),
+            rollouts: Rollouts::new(stored_rollout),
             finalizers: Finalizers::default(),
         }
     }
@@ -211,6 +212,7 @@ impl Reconciler {
             Box::pin(self.store_revision()).await;
         }
         self.last_good.finish().await;
+        (self.host.stable_parameters).set(&self.desired.borrow().uid().unwrap_or_default(), None);
         match reason {
             StopReason::Deleted => Box::pin(self.end()).await,
             StopReason::OutOfScope => Box::pin(self.leave()).await,
@@ -377,12 +379,12 @@ impl Reconciler {
         }
         self.observed.secure_random = self.worker.as_ref().map(|worker| {
             let canary = self
-                .canary
-                .running
-                .as_ref()
+                .rollouts
+                .canary()
                 .map(|canary| canary.candidate.clone());
             crate::records::random_keys::status(&worker.configurator, worker.stable(), canary)
         });
+        self.observe_rollout();
         self.observe_diagnosis(&resource);
         self.status_reporter.publish(resource, &self.observed);
     }
@@ -395,6 +397,8 @@ fn restore_observed_state(resource: &resource::Configurator) -> ObservedState {
         stable: status.module_digest,
         previous: status.previous_module_digest,
         rolled_back: status.rolled_back,
+        revision: status.revision,
+        previous_revision: status.previous_revision,
         ..ObservedState::default()
     }
 }
@@ -404,7 +408,7 @@ pub(crate) fn start(
     host: &Arc<HostContext>,
     tasks: &Tasks,
     desired: ResourceReceiver,
-    host_statuses: HostStatuses,
+    status: (HostStatuses, StoredRollout),
     reporter: Reporter,
     leaving: CancellationToken,
     predecessor: Option<ReconcilerHandle>,
@@ -415,7 +419,7 @@ pub(crate) fn start(
         host.clone(),
         tasks.clone(),
         desired,
-        host_statuses,
+        status,
         reporter,
         leaving,
     ));

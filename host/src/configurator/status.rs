@@ -14,16 +14,18 @@ pub use self::published::{PublishedStatus, Transition, transitions};
 pub use self::writes::{write, write_host};
 use crate::resource::{
     CanaryStatus, ConfiguratorStatus, CountsStatus, DegradedStatus, DelayStatus, FailureStatus,
-    HostCanaryStatus, HostStatus, ModeStatus, RolledBackStatus, SecureRandomStatus,
+    HostCanaryStatus, HostStatus, ModeStatus, RolledBackStatus, RolloutStatus, SecureRandomStatus,
+    StageStatus,
 };
+use crate::telemetry::report::reason::Reason;
 use crate::telemetry::report::verdicts::to_kubernetes_time;
 pub use crate::telemetry::report::verdicts::{Refusal, conditions};
 use crate::telemetry::report::{MAX_LISTED, WorkerReport};
 use crate::tenancy::permissions::PermissionVerdict;
 
-const HOT_LOOP: &str = "HotLoop";
-pub(super) const PINNED: &str = "Pinned";
-pub(super) const WEBHOOK_FAILING: &str = "WebhookFailing";
+const HOT_LOOP: &str = Reason::HotLoop.name();
+pub(super) const PINNED: &str = Reason::Pinned.name();
+pub(super) const WEBHOOK_FAILING: &str = Reason::WebhookFailing.name();
 
 /// The maximum size of a list of objects in a status, in bytes. Servers reject objects above about 1.5 MiB.
 const MAX_LIST_SIZE: usize = 64 << 10;
@@ -56,6 +58,21 @@ pub struct ObservedState {
     pub stable: Option<String>,
     /// The digest of the previous module.
     pub previous: Option<String>,
+    /// With a rehearsal, the stable revision.
+    #[doc(hidden)]
+    pub revision: Option<String>,
+    /// With a rehearsal, the previous revision.
+    #[doc(hidden)]
+    pub previous_revision: Option<String>,
+    /// The rollout in progress, or the last one.
+    #[doc(hidden)]
+    pub rollout: Option<Box<RolloutStatus>>,
+    /// True if the running generation has a rehearsal or steps.
+    #[doc(hidden)]
+    pub has_stages: bool,
+    /// The reason and the message, while the stable module does not have both its own and the declared parameters.
+    #[doc(hidden)]
+    pub kept_parameters: Option<(&'static str, String)>,
     /// The secure random numbers that the running modules get.
     pub secure_random: Option<SecureRandomStatus>,
     /// The canary, with its progress on all hosts.
@@ -113,6 +130,29 @@ pub struct ObservedState {
 }
 
 impl ObservedState {
+    /// Returns the reason and the message of a rollout with stages that has not ended.
+    fn unfinished_rollout(&self) -> Option<(Reason, String)> {
+        let rollout = self
+            .rollout
+            .as_ref()
+            .filter(|_| self.running.is_some() && self.refusal.is_none() && !self.is_suspended)?;
+        let reason = match rollout.stage {
+            // A plain canary has a status only for the objects that it has added.
+            StageStatus::Canary if !self.has_stages => return None,
+            StageStatus::Promoted
+                if [&self.revision, &self.stable].contains(&&Some(rollout.revision.clone())) =>
+            {
+                return None;
+            }
+            StageStatus::Rehearsing | StageStatus::Canary | StageStatus::Promoted => {
+                Reason::RollingOut
+            }
+            StageStatus::Held => Reason::RolloutHeld,
+            StageStatus::Halted => Reason::RolloutHalted,
+        };
+        Some((reason, rollout.message.clone()))
+    }
+
     /// Returns the refusal that keeps the newest generation from running. Returns `None` if the host refused only a newer built module of
     /// the running generation, because that generation continues with its current module.
     fn blocking_refusal(&self) -> Option<&Refusal> {
@@ -186,6 +226,9 @@ pub fn status_of(
         module: digest.as_deref().map(short_digest),
         module_digest: digest,
         previous_module_digest: state.previous.clone(),
+        revision: state.revision.clone(),
+        previous_revision: state.previous_revision.clone(),
+        rollout: state.rollout.clone(),
         secure_random: state.secure_random,
         canary: state.canary.clone(),
         rolled_back: state.rolled_back.clone(),
@@ -298,12 +341,16 @@ fn ready<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'a str,
     }
     match (&state.running, state.blocking_refusal()) {
         (None, Some(refusal)) => (false, refusal.reason, refusal.message.clone()),
-        (None, None) => (false, "Loading", "the module is being loaded".into()),
+        (None, None) => (
+            false,
+            Reason::Loading.name(),
+            "the module is being loaded".into(),
+        ),
         (Some(_), _) if !state.report.is_listed => match &state.report.watch_error {
-            Some(error) => (false, "WatchFailed", error.clone()),
+            Some(error) => (false, Reason::WatchFailed.name(), error.clone()),
             None => (
                 false,
-                "Listing",
+                Reason::Listing.name(),
                 "the watched objects are being listed".into(),
             ),
         },
@@ -312,7 +359,7 @@ fn ready<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'a str,
                 Some((reason, message)) => (false, reason, message),
                 None => (
                     false,
-                    "Listing",
+                    Reason::Listing.name(),
                     "the watched objects are being listed by other hosts".into(),
                 ),
             }
@@ -325,7 +372,7 @@ fn ready<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'a str,
         }
         (Some((generation, _)), Some(refusal)) => (
             false,
-            "RunningPrevious",
+            Reason::RunningPrevious.name(),
             format!(
                 "{}, because the newest one cannot{}: {}",
                 continuing(state, *generation),
@@ -335,13 +382,13 @@ fn ready<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'a str,
         ),
         (Some(_), None) if state.is_suspended && state.has_only_webhooks => (
             false,
-            "Suspended",
+            Reason::Suspended.name(),
             "spec.suspend is true, but webhooks continue; to end them, delete the Configurator"
                 .into(),
         ),
         (Some(_), None) if state.is_suspended => (
             false,
-            "Suspended",
+            Reason::Suspended.name(),
             "spec.suspend is true: no new runs start".into(),
         ),
         (Some(_), None) => match module_loaded(state) {
@@ -350,7 +397,10 @@ fn ready<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'a str,
                 (false, PINNED, state.pinned.clone().unwrap_or_default())
             }
             _ if state.has_only_webhooks => (true, "Running", "the webhooks are served".into()),
-            _ => (true, "Running", "runs start when objects change".into()),
+            _ => match state.unfinished_rollout() {
+                Some((reason, message)) => (reason == Reason::RollingOut, reason.name(), message),
+                None => (true, "Running", "runs start when objects change".into()),
+            },
         },
     }
 }
@@ -359,20 +409,22 @@ fn ready<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'a str,
 fn running_earlier_spec(reason: &str) -> (bool, &'static str, String) {
     let message =
         format!("an earlier spec continues to run, because the stored one cannot: {reason}");
-    (false, "RunningPrevious", message)
+    (false, Reason::RunningPrevious.name(), message)
 }
 
 fn running_earlier_text(reason: &str) -> (bool, &'static str, String) {
     let message = format!("an earlier module runs instead of the declared source code: {reason}");
-    (false, "RunningPrevious", message)
+    (false, Reason::RunningPrevious.name(), message)
 }
 
 /// Converts the `Ready` condition like [`boolean_condition`], but returns `Unknown` while the Configurator is starting.
 fn ready_condition(
     (is_ready, reason, message): (bool, &str, String),
 ) -> (&'static str, &str, String) {
-    match reason {
-        "Loading" | "Listing" | "Registering" => ("Unknown", reason, message),
+    match Reason::parse(reason) {
+        Some(Reason::Loading | Reason::Listing | Reason::Registering) => {
+            ("Unknown", reason, message)
+        }
         _ => boolean_condition((is_ready, reason, message)),
     }
 }
@@ -385,9 +437,10 @@ fn reconciling<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'
         };
     }
     match ready(state, others) {
-        (false, reason, message) if !matches!(reason, "Suspended" | "RunningPrevious" | PINNED) => {
+        (false, reason, message) if !Reason::parse(reason).is_some_and(Reason::is_at_rest) => {
             (true, reason, message)
         }
+        (true, reason, message) if reason == Reason::RollingOut.name() => (true, reason, message),
         _ => (false, "AsExpected", String::new()),
     }
 }
@@ -395,7 +448,12 @@ fn reconciling<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'
 fn stalled(state: &ObservedState) -> (bool, &'static str, String) {
     match state.blocking_refusal() {
         Some(refusal) if refusal.is_final() => (true, refusal.reason, refusal.message.clone()),
-        _ => (false, "AsExpected", String::new()),
+        _ => match state.unfinished_rollout() {
+            Some((reason, message)) if reason != Reason::RollingOut => {
+                (true, reason.name(), message)
+            }
+            _ => (false, "AsExpected", String::new()),
+        },
     }
 }
 
@@ -425,7 +483,7 @@ fn module_loaded(state: &ObservedState) -> (bool, &'static str, String) {
             let message = message.unwrap_or_default();
             (
                 false,
-                "RolledBack",
+                Reason::RolledBack.name(),
                 format!("{message}; {digest} continues to run"),
             )
         }
@@ -438,7 +496,11 @@ fn module_loaded(state: &ObservedState) -> (bool, &'static str, String) {
                 format!("{digest} is loaded, but may be stale: {error}"),
             ),
         },
-        (None, None) => (false, "Loading", "the module is being loaded".into()),
+        (None, None) => (
+            false,
+            Reason::Loading.name(),
+            "the module is being loaded".into(),
+        ),
     }
 }
 
@@ -464,17 +526,17 @@ fn degraded(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
         return (true, refusal.reason, refusal.message.clone());
     }
     if let Some(rolled_back) = &state.rolled_back {
-        return (true, "RolledBack", rolled_back.message.clone());
+        return (true, Reason::RolledBack.name(), rolled_back.message.clone());
     }
-    if let Some((reason @ ("RegistrationFailed" | "CertificateInvalid"), message)) =
-        state.unregistered.clone()
+    if let Some((reason, message)) = state.unregistered.clone()
+        && let Some(Reason::RegistrationFailed | Reason::CertificateInvalid) = Reason::parse(reason)
     {
         return (true, reason, message);
     }
     if let Some((sink, cause)) = report.parked.first_key_value() {
         return (
             true,
-            "SinkUnavailable",
+            Reason::SinkUnavailable.name(),
             troubles::describe_parked(*sink, cause),
         );
     }
@@ -487,7 +549,7 @@ fn degraded(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
         return (true, reason, message);
     }
     if let Some(error) = &report.watch_error {
-        return (true, "WatchFailed", error.clone());
+        return (true, Reason::WatchFailed.name(), error.clone());
     }
     if let (Some(message), Some(_)) = (&state.pinned, &state.running) {
         return (true, PINNED, message.clone());
@@ -504,7 +566,7 @@ fn degraded(state: &ObservedState, others: &[HostStatus]) -> (bool, &'static str
             return (true, HOT_LOOP, degraded.message.clone());
         }
         let message = format!("on host {host}: {}: {}", degraded.reason, degraded.message);
-        return (true, "HostDegraded", message);
+        return (true, Reason::HostDegraded.name(), message);
     }
     (false, "AsExpected", String::new())
 }
@@ -518,22 +580,22 @@ fn objects_trouble(state: &ObservedState, others: &[HostStatus]) -> Option<(&'st
         .chain(others.iter().flat_map(|other| &other.failures));
     if failed.any(|failure| failure.kind == crate::telemetry::report::RESTORED) {
         let message = "the host holds objects that were restored from a backup; see status.failures, and run `configurator restore`";
-        return Some(("ObjectsRestored", message.into()));
+        return Some((Reason::ObjectsRestored.name(), message.into()));
     }
     match counts(state, others).failed {
         0 => {}
         1 => {
             let message = "1 object has failed; see status.failures";
-            return Some(("ObjectsFailed", message.into()));
+            return Some((Reason::ObjectsFailed.name(), message.into()));
         }
         number => {
             let message = format!("{number} objects have failed; see status.failures");
-            return Some(("ObjectsFailed", message));
+            return Some((Reason::ObjectsFailed.name(), message));
         }
     }
     if let Some(newest) = obstacles::retrying(state, others).pop() {
         return Some((
-            "ObjectsRetrying",
+            Reason::ObjectsRetrying.name(),
             format!(
                 "the last attempt for {} has failed; see status.retrying",
                 newest.name
@@ -541,18 +603,18 @@ fn objects_trouble(state: &ObservedState, others: &[HostStatus]) -> Option<(&'st
         ));
     }
     if let Some(cause) = &state.unreleased {
-        return Some(("FinalizersRemain", cause.clone()));
+        return Some((Reason::FinalizersRemain.name(), cause.clone()));
     }
     match counts(state, others).delayed {
         0 => {}
         1 => {
             let message = "a server has refused 1 object for now; see status.delayed";
-            return Some(("ObjectsDelayed", message.into()));
+            return Some((Reason::ObjectsDelayed.name(), message.into()));
         }
         number => {
             let message =
                 format!("the requests of {number} objects have to wait; see status.delayed");
-            return Some(("ObjectsDelayed", message));
+            return Some((Reason::ObjectsDelayed.name(), message));
         }
     }
     if let Some(object) = report.looping.first() {

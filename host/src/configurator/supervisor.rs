@@ -21,8 +21,8 @@ use crate::deletion::sweep::sweep;
 use crate::host_context::HostContext;
 use crate::resource::flow::{ClusterFlow, Flow};
 use crate::resource::key_of;
-use crate::resource::{ClusterConfigurator, Configurator, HostStatus, Stored};
-use crate::rollout::canary::ROLLBACK_ANNOTATION;
+use crate::resource::{ClusterConfigurator, Configurator, HostStatus, RolloutStatus, Stored};
+use crate::rollout::canary::{ROLLBACK_ANNOTATION, ROLLBACK_REVISION_ANNOTATION};
 use crate::shards::changed;
 use crate::tasks::Tasks;
 use crate::telemetry::report::{HostReport, Reporter};
@@ -35,6 +35,7 @@ struct RunningReconciler {
     uid: String,
     desired: watch::Sender<Arc<Configurator>>,
     hosts: watch::Sender<Vec<HostStatus>>,
+    rollout: watch::Sender<Option<Box<RolloutStatus>>>,
     reporter: Reporter,
     leaving: CancellationToken,
     handle: ReconcilerHandle,
@@ -316,8 +317,10 @@ impl Supervisor {
             .as_ref()
             .map(|status| status.hosts.clone())
             .unwrap_or_default();
+        let rollout = (resource.status.as_ref()).and_then(|status| status.rollout.clone());
         match self.running.get(&key) {
             Some(running) if running.uid == uid => {
+                running.rollout.send_replace(rollout);
                 running.hosts.send_if_modified(|current| {
                     let has_changed = *current != hosts;
                     if has_changed {
@@ -330,12 +333,16 @@ impl Supervisor {
                     let has_changed = current.meta().generation != resource.meta().generation
                         || current.meta().deletion_timestamp != resource.meta().deletion_timestamp
                         || current.meta().finalizers != resource.meta().finalizers
-                        || [RETRY_ANNOTATION, ROLLBACK_ANNOTATION, KINDS_ANNOTATION]
-                            .iter()
-                            .any(|name| {
-                                current.annotations().get(*name)
-                                    != resource.annotations().get(*name)
-                            });
+                        || [
+                            RETRY_ANNOTATION,
+                            ROLLBACK_ANNOTATION,
+                            ROLLBACK_REVISION_ANNOTATION,
+                            KINDS_ANNOTATION,
+                        ]
+                        .iter()
+                        .any(|name| {
+                            current.annotations().get(*name) != resource.annotations().get(*name)
+                        });
                     if has_changed {
                         *current = resource;
                     }
@@ -348,6 +355,7 @@ impl Supervisor {
                 let before = self.ending.remove(&key);
                 let (desired, receiver) = watch::channel(resource);
                 let (hosts, host_statuses) = watch::channel(hosts);
+                let (rollout, stored_rollout) = watch::channel(rollout);
                 self.host.first_readiness.follow(&key, &host_statuses);
                 let reporter = Reporter::new(self.reports.clone(), &key.to_string());
                 let leaving = CancellationToken::new();
@@ -355,7 +363,7 @@ impl Supervisor {
                     &self.host,
                     &self.tasks,
                     receiver,
-                    host_statuses,
+                    (host_statuses, stored_rollout),
                     reporter.clone(),
                     leaving.clone(),
                     before,
@@ -366,6 +374,7 @@ impl Supervisor {
                         uid,
                         desired,
                         hosts,
+                        rollout,
                         reporter,
                         leaving,
                         handle,

@@ -84,7 +84,13 @@ fn check_source(module: DeclaredModule<'_>) -> Result<(), DeclarationError> {
     if module.key.is_some() && !spec.rollout.is_at_once() {
         return Err(invalid_field(
             &format!("{path}.rollout"),
-            "only spec.module can have a canary",
+            "only spec.module can have a canary or a rehearsal",
+        ));
+    }
+    if !spec.rollout.steps().is_sorted_by(|step, next| step < next) {
+        return Err(invalid_field(
+            &format!("{path}.rollout.canary.steps"),
+            "each percentage must be larger than the one before, such as [10, 50]",
         ));
     }
     spec.source

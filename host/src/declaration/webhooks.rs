@@ -119,6 +119,10 @@ pub(super) fn check_without_runs(spec: &ConfiguratorSpec) -> Result<(), Declarat
             "spec.module.rollout.canary",
             spec.module.rollout.canary.is_some(),
         ),
+        (
+            "spec.module.rollout.rehearse",
+            spec.module.rollout.rehearse.is_some(),
+        ),
     ];
     match fields.into_iter().find(|(_, is_set)| *is_set) {
         Some((path, _)) => Err(invalid_field(

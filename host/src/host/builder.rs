@@ -633,6 +633,7 @@ impl HostBuilder {
         let namespaces = Namespaces::default();
         let context = Arc::new(HostContext {
             arrivals: Arc::default(),
+            stable_parameters: Default::default(),
             first_readiness: FirstReadiness::new(shards.clone(), webhooks.clone()),
             webhooks,
             tenancy: Arc::new(Tenancy {

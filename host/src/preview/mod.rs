@@ -6,12 +6,6 @@
 //!
 //! An *owner* is a watched object whose run the preview simulates.
 
-mod error;
-mod machine;
-mod owners;
-mod report;
-mod request;
-mod runner;
 mod undo;
 
 use std::sync::{Arc, Weak};
@@ -23,15 +17,18 @@ use kube::Client;
 use kube::api::ListParams;
 use tokio::sync::Mutex;
 
-pub use self::error::PreviewError;
-use self::owners::{Owner, OwnerFinder};
-pub use self::report::{OwnerPreview, Preview};
-pub use self::request::{DEFAULT_LIMIT, DEFAULT_TIMEOUT_SECONDS, PreviewRequest, Subject};
-use self::runner::Runner;
 use crate::cluster::impersonation::{acting_as, acting_as_user};
-use crate::configurator::reconciler::preview::{PreviewConfigurator, load};
+use crate::configurator::reconciler::preview::load;
 pub use crate::effects::dry_run::change::{Approximation, Change, ChangeAction, FieldChange};
 use crate::host_context::HostContext;
+use crate::planner::PreviewConfigurator;
+pub use crate::planner::error::PreviewError;
+use crate::planner::owners::{Owner, OwnerFinder};
+pub use crate::planner::report::{OwnerPreview, Preview};
+pub use crate::planner::request::{
+    DEFAULT_LIMIT, DEFAULT_TIMEOUT_SECONDS, PreviewRequest, Subject,
+};
+use crate::planner::runner::{Clients, Runner};
 use crate::{objects, resource};
 
 /// The number of owners that the host previews concurrently. Each sends one request at a time.
@@ -98,6 +95,7 @@ async fn preview(
     executes: bool,
 ) -> Result<Preview, PreviewError> {
     let (declared, stored) = declaration(&host.client, &request).await?;
+    let shows_rollout = matches!(request.subject, Subject::All | Subject::Stored(_));
     let manifests = match &mut request.subject {
         Subject::Applied(manifests) => manifests,
         _ => &mut Vec::new(),
@@ -108,7 +106,7 @@ async fn preview(
         &declared,
         &stored,
         request.module.map(Into::into),
-        manifests,
+        (manifests, shows_rollout),
     )
     .await
     .map_err(|refusal| PreviewError::Invalid(refusal.message))?;
@@ -167,7 +165,7 @@ async fn preview_owner(
     subject: &Subject,
     executes: bool,
 ) -> Result<OwnerPreview, PreviewError> {
-    let runner = Runner::new(host, loaded, client);
+    let runner = Runner::new(host, loaded, &Clients::live(host, client), host.clock.now());
     let annotation = match subject {
         Subject::Undone { to, .. } => Some(undo::request(&runner, &owner, *to).await?),
         Subject::Released(_) => None,

@@ -9,10 +9,10 @@ use kube::Client;
 use kube::api::{ApiResource, Patch, PatchParams};
 use serde_json::{Value, json};
 
-use super::owners::Owner;
-use super::runner::Runner;
 use super::{ChangeAction, OwnerPreview, PreviewError};
 use crate::objects;
+use crate::planner::owners::Owner;
+use crate::planner::runner::Runner;
 
 /// An undo that the host has authorized.
 pub(super) struct SignedUndo {

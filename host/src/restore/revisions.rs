@@ -42,7 +42,7 @@ impl Restore<'_> {
                 .or(canary)
                 .or(Some(Doubt::Restored));
         }
-        let may_wait = canary::policy(found).is_some()
+        let may_wait = canary::is_gradual(found)
             && (earlier.is_some() || found.labels().contains_key(RESTORE_LABEL));
         report.stores.push(match &record.revision {
             Some(Revision { doubt: Some(Doubt::UnseenSpec), .. }) => format!("{name}: do not fall back to the last good revision, which may be older than the restored spec"),

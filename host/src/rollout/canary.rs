@@ -14,6 +14,10 @@ use crate::resource::{CanaryStatus, Configurator, HostCanaryStatus, HostStatus, 
 /// regardless of `spec.module.rollout`.
 pub const ROLLBACK_ANNOTATION: &str = "configurator.dev/rollback";
 
+/// The annotation that names the revision of that module, if the Configurator has a rehearsal.
+#[doc(hidden)]
+pub const ROLLBACK_REVISION_ANNOTATION: &str = "configurator.dev/rollback-revision";
+
 /// A canary that handles objects.
 pub struct Canary {
     /// The new module.
@@ -33,15 +37,22 @@ pub enum CanaryEnd {
     RollBack(RolledBackStatus),
 }
 
+/// Returns whether `configurator rollback` has pinned the module.
+pub(crate) fn is_rollback(resource: &Configurator) -> bool {
+    let requested = resource.annotations().get(ROLLBACK_ANNOTATION);
+    requested.is_some() && requested == resource.spec.module.digest.as_ref()
+}
+
+/// Returns whether a new revision starts beside the stable one.
+pub(crate) fn is_gradual(resource: &Configurator) -> bool {
+    !resource.spec.module.rollout.is_at_once() && !is_rollback(resource)
+}
+
 /// Returns the canary policy for a new module of this Configurator, or `None` if a new module takes over all objects at once.
 #[must_use]
 pub fn policy(resource: &Configurator) -> Option<CanaryPolicy> {
-    let module = &resource.spec.module;
-    let canary = module.rollout.canary.as_ref()?;
-    let rollback_digest = resource.annotations().get(ROLLBACK_ANNOTATION);
-    if rollback_digest.is_some() && rollback_digest == module.digest.as_ref() {
-        return None;
-    }
+    let canary = resource.spec.module.rollout.canary.as_ref();
+    let canary = canary.filter(|_| !is_rollback(resource))?;
     Some(CanaryPolicy {
         fraction: Fraction::new(canary.percent),
         duration: canary.duration.into(),
@@ -67,6 +78,7 @@ impl Canary {
             objects: objects.map(|objects| objects.total),
             awaited: objects.unwrap_or_default().awaited,
             digest,
+            ..HostCanaryStatus::default()
         }
     }
 
@@ -111,7 +123,11 @@ impl Canary {
             self.policy.fraction.percent(),
             self.policy.max_faults
         );
-        RolledBackStatus { digest, message }
+        RolledBackStatus {
+            digest,
+            message,
+            ..RolledBackStatus::default()
+        }
     }
 }
 
@@ -168,6 +184,7 @@ mod tests {
             faults: 1,
             objects: Some(5),
             awaited: 2,
+            ..HostCanaryStatus::default()
         }
     }
 
@@ -213,6 +230,7 @@ mod tests {
         let bad = RolledBackStatus {
             digest: "new".to_owned(),
             message: "bad".to_owned(),
+            ..RolledBackStatus::default()
         };
         let rolled_back = HostStatus {
             module_digest: Some("old".to_owned()),

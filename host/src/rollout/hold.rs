@@ -70,6 +70,15 @@ pub(crate) fn condition(hold: Hold) -> HostCondition {
     }
 }
 
+/// Returns that condition while the host has yet to learn whether failures count against the canary.
+pub(crate) fn of_suspects(count: usize) -> Option<HostCondition> {
+    (count > 0).then(|| HostCondition {
+        type_: CANARY_HEALTHY.to_owned(),
+        reason: "ObjectsFailing".to_owned(),
+        message: format!("{count} of the canary's objects have failed, and the host plans whether the stable module would too"),
+    })
+}
+
 /// Returns why the promotion must wait, however many runs have succeeded.
 pub(crate) fn reason(
     local: Option<&HostCondition>,

@@ -11,6 +11,7 @@
 
 pub(crate) mod bytes;
 pub(crate) mod modules;
+pub(crate) mod parameters;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,9 +21,12 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::last_good::{Reported, Stored};
 use configurator_core::layers::Write;
 use configurator_core::request::ObjectRef;
+pub(crate) use configurator_core::rollout::choice::Doubt;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use self::parameters::KeptParameters;
+use super::version::Identity;
 use crate::declaration::Flows;
 use crate::effects::idempotency::EFFECTS;
 use crate::resource::{ConfiguratorSpec, ConfiguratorStatus, ModuleSpec, RolledBackStatus};
@@ -68,17 +72,12 @@ pub(crate) struct Revision {
     pub(crate) additional: BTreeMap<String, KeptModule>,
     /// The module to which `configurator rollback` returns.
     pub(crate) previous: Option<KeptModule>,
-}
-
-/// The reason why a restored revision does not run as before.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub(crate) enum Doubt {
-    /// New uids select other objects for the canary, and those that leave it would lose the members that only it returns.
-    Canary,
-    /// No storing host has seen the restored spec, so a later revision may have run.
-    UnseenSpec,
-    /// A host that stores no revision may have promoted another module of the same source, so no canary starts beside this one.
-    Restored,
+    /// The parameters of the stable and of the previous module, unless [`Record::parameters`] can tell without them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) parameters: Option<KeptParameters>,
+    /// The revision that the hosts rehearse or roll out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) pending: Option<String>,
 }
 
 pub(crate) fn spec_digest(spec: &ConfiguratorSpec) -> String {
@@ -201,24 +200,33 @@ impl Record {
             .find(|module| module.digest() == digest)
     }
 
-    /// Returns whether a module was a canary, and has not been promoted.
-    pub(crate) fn doubts(&self, digest: &str) -> bool {
-        self.revision.as_ref().and_then(Revision::canary_digest) == Some(digest)
+    /// Returns whether a version was on its way to the objects, and has not been promoted.
+    pub(crate) fn doubts(&self, version: &Identity) -> bool {
+        let is_on_its_way = |revision: &Revision| match (&revision.pending, &version.revision) {
+            (Some(pending), Some(name)) => pending == name,
+            _ => revision.canary_digest() == Some(&version.digest),
+        };
+        self.revision.as_ref().is_some_and(is_on_its_way)
             || self
                 .rejected
                 .iter()
-                .any(|rejected| rejected.digest == digest)
+                .any(|rejected| version.is_subject_of(rejected))
     }
 }
 
-/// Adds the rejections that a list lacks, and drops the oldest beyond the limit.
+/// Adds the rejections that a list lacks, and drops the oldest beyond the limit. A later attempt replaces an earlier one.
 pub(crate) fn add_rejected(
     all: &mut Vec<RolledBackStatus>,
     added: impl IntoIterator<Item = RolledBackStatus>,
 ) {
     for rejected in added {
-        if all.iter().all(|known| known.digest != rejected.digest) {
-            all.push(rejected);
+        let is_same = |known: &&mut RolledBackStatus| {
+            known.digest == rejected.digest && known.revision == rejected.revision
+        };
+        match all.iter_mut().find(is_same) {
+            Some(known) if known.attempt < rejected.attempt => *known = rejected,
+            Some(_) => {}
+            None => all.push(rejected),
         }
     }
     all.drain(..all.len().saturating_sub(MAX_REJECTED));

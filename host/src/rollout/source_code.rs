@@ -15,6 +15,7 @@ use serde_json::Value;
 use crate::modules::source_code::{encode, text_in, text_in_manifest};
 use crate::objects;
 use crate::resource::{ConfiguratorSpec, SourceConfigMapSpec, SourceSpec};
+use crate::telemetry::report::reason::Reason;
 use crate::telemetry::report::verdicts::Refusal;
 use crate::watching::informers::Watch;
 use crate::watching::informers::updates::{self, Update};
@@ -45,7 +46,7 @@ impl SourceTexts {
                 let error = objects::describe_error(&error);
                 let message =
                     format!("the ConfigMap {key} cannot be read; the host retries: {error}");
-                Refusal::temporary("ModuleNotFound", message)
+                Refusal::temporary(Reason::ModuleNotFound, message)
             })?;
             let texts = locations
                 .iter()

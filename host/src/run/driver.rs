@@ -41,6 +41,7 @@ use crate::machine::handler_status::HandlerStatus;
 use crate::recording::RecordingInProgress;
 use crate::run::turn::{Checkpoint, MachineMemory, SetClaim};
 use crate::sets::SetRun;
+use crate::sets::readiness::Readiness;
 use crate::shards::Permit;
 use crate::sinks::response_budget::{PausedResponses, RunResponses};
 use crate::telemetry::redaction::{Redact as _, Redacted, Redactor, Source};
@@ -388,7 +389,14 @@ impl Driver {
             self.publish_progress(&end, &departed).await;
         }
         let (rollout, objects) = (&self.context.rollout, &self.context.objects);
-        rollout.record_attempt(&self.run, &end, &departed, self.has_faulty_entry, |uid| {
+        let faulty_entry = self.has_faulty_entry.then(|| {
+            let owner = self.context.sets.as_ref().zip(self.run.members().first());
+            match owner.map(|(sets, owner)| sets.readiness(&owner.uid)) {
+                Some(Readiness::Unready(reason)) => reason,
+                _ => "a server rejects a member".to_owned(),
+            }
+        });
+        rollout.record_attempt(&self.run, &end, &departed, faulty_entry, |uid| {
             objects.update(uid, |record| record.stable_failure.clone())?
         });
         if let RunEnd::Finished(_) = &end {
@@ -507,7 +515,7 @@ impl Performer for Driver {
             let is_waiting = matches!(outcome, SetOutcome::Waiting { .. })
                 && self.context.rollout.is_canary(self.run.module());
             let member = is_waiting
-                .then(|| sets.peek(&owner.uid, |set| set.awaited_recreation()))
+                .then(|| sets.peek(&owner.uid, |set| set.awaited_recreations().next()))
                 .flatten()
                 .flatten();
             self.context

@@ -148,8 +148,10 @@ impl<'a> Inspector<'a> {
                 }
             }
         }
-        let unknown = set.members.iter().filter(|(_, known)| {
-            known.member.is_some() && known.observation.found == Presence::Unknown
+        let unknown = set.members.iter().filter(|(key, known)| {
+            known.member.is_some()
+                && set.members.leftover(key).is_none()
+                && known.observation.found == Presence::Unknown
         });
         // A read does not depend on the goal.
         let goal = Goal::Empty(TerminationPolicy::DoNotTerminate, None);

@@ -636,24 +636,18 @@ impl LiveSet {
         }
     }
 
-    /// Returns a member that the host must recreate, because the server has rejected a change of it.
-    pub(crate) fn awaited_recreation(&self) -> Option<String> {
-        let desired = self.desired.as_ref()?;
-        let mut immutable = self.members.iter().filter(|(_, known)| {
-            known
-                .observation
-                .rejection
+    /// Returns the members that the host must recreate, because the server has rejected a change of them.
+    pub(crate) fn awaited_recreations(&self) -> impl Iterator<Item = String> {
+        let immutable = self.members.iter().filter(|(key, known)| {
+            let rejection = known.observation.rejection.as_ref();
+            let entry = self
+                .desired
                 .as_ref()
-                .is_some_and(|rejection| rejection.kind == RejectionKind::Immutable)
+                .and_then(|desired| desired.entry_of(key));
+            rejection.is_some_and(|rejection| rejection.kind == RejectionKind::Immutable)
+                && entry.is_some_and(|(entry, _)| entry.on_immutable == OnImmutable::Recreate)
         });
-        let is_recreated = |key| {
-            desired
-                .entry_of(key)
-                .is_some_and(|(entry, _)| entry.on_immutable == OnImmutable::Recreate)
-        };
-        immutable
-            .find(|(key, _)| is_recreated(key))
-            .map(|(key, _)| key.to_string())
+        immutable.map(|(key, _)| key.to_string())
     }
 
     /// Forgets permanent rejections and foreign objects (objects without the set's label). No watch reports when these causes of failure

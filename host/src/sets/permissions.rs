@@ -63,22 +63,24 @@ pub(super) fn check_entries(run: &Run, desired: &CompiledSet) -> Result<(), Faul
     review.finish()
 }
 
-/// Checks the same verbs for the members that have lost their entry. The host reads, watches and marks them before it deletes them.
+/// Returns the members without an entry that lack one of the same verbs, each with the reason and the missing rule. The host reads, watches
+/// and marks a member before it deletes it.
 ///
 /// # Errors
-/// Fails like [`check_entries`].
-pub(super) async fn check_pruned(
+/// Fails if no rule could allow a member.
+pub(super) async fn leftovers(
     run: &Run,
-    desired: &CompiledSet,
+    desired: Option<&CompiledSet>,
     members: &Members,
     kinds: &ServedKinds,
-) -> Result<(), Fault> {
-    let mut review = Review::new(run);
+) -> Result<BTreeMap<MemberKey, String>, Fault> {
+    let mut leftovers = BTreeMap::new();
     // `kinds` does not cache missing kinds, so remember them here to avoid one lookup per member.
     let mut unavailable = HashSet::new();
     for (key, _) in members.inventory() {
+        let mut review = Review::new(run);
         match key {
-            _ if desired.entry_of(key).is_some() => {}
+            _ if desired.is_some_and(|desired| desired.entry_of(key).is_some()) => {}
             MemberKey::Kubernetes { group, kind, .. } if !unavailable.contains(&(group, kind)) => {
                 match kinds.preferred(key).await {
                     Ok(Some(served)) => review.check(key, Some(&served), None)?,
@@ -88,8 +90,15 @@ pub(super) async fn check_pruned(
             }
             _ => review.check(key, None, None)?,
         }
+        if let Some(denial) = review.first_denial {
+            let rule = format_rules(&review.missing).replace("\n- ", " ");
+            let reason = format!(
+                "{denial}. It stays until `manages` has its kind again, or spec.capabilities has {rule}"
+            );
+            leftovers.insert(key.clone(), reason);
+        }
     }
-    review.finish()
+    Ok(leftovers)
 }
 
 /// Checks that rules still grant the watches of the members.
@@ -99,7 +108,9 @@ pub(super) async fn check_watches(
     kinds: &ServedKinds,
 ) -> Result<(), Fault> {
     for (key, _) in members.inventory() {
-        if let Some(kind) = kinds.preferred(key).await? {
+        if members.leftover(key).is_none()
+            && let Some(kind) = kinds.preferred(key).await?
+        {
             run.check_watch(&object_key(key, &kind))?;
         }
     }
@@ -152,7 +163,7 @@ impl<'a> Review<'a> {
             let Err(fault) = checked else { continue };
             let message = match entry {
                 Some(entry) => format!("entry {:?}: {}", entry.name, fault.message),
-                None => format!("cannot prune {key}: {}", fault.message),
+                None => fault.message.clone(),
             };
             if fault.kind != FaultKind::ResourcePermission {
                 return Err(Fault { message, ..fault });

@@ -18,8 +18,8 @@ use super::recorder::OutcomeRecorder;
 use super::snapshot::ReadSource;
 use super::states::State;
 use super::transient::is_transient;
-use crate::effects::dry_run::Journal;
 use crate::effects::dry_run::change::ChangeAction;
+use crate::effects::dry_run::{Journal, Target};
 use crate::objects::text;
 
 /// An attempt that records its actions and waits in a journal.
@@ -50,7 +50,7 @@ impl<'a> PreviewAttempt<'a> {
     ) -> Result<AttemptEnd, Fault> {
         if hold.is_some() {
             self.journal
-                .note("the set is suspended, so no member changes");
+                .end_early("the set is suspended, so no member changes");
             return Ok(AttemptEnd::Waiting(None));
         }
         let mut written = HashSet::new();
@@ -63,7 +63,7 @@ impl<'a> PreviewAttempt<'a> {
                         return Ok(AttemptEnd::Failed(invalid(status.waiting_for)));
                     }
                     self.journal
-                        .note(format!("the set stops here: {}", status.waiting_for));
+                        .end_early(format!("the set stops here: {}", status.waiting_for));
                 }
                 return Ok(outcome);
             }
@@ -93,10 +93,14 @@ impl<'a> PreviewAttempt<'a> {
             // A release removes a member from the set without deleting it. Its second write is valid only after the server has stored the
             // first write.
             PreparedStep::Release(_) => {
+                let target = match prepared.key.group_kind() {
+                    (_, "") => Target::Other("stored value"),
+                    (group, kind) => Target::Object(group, kind),
+                };
                 self.journal.record(
                     ChangeAction::Release,
-                    prepared.key.to_string(),
-                    Vec::new(),
+                    (target, prepared.key.to_string()),
+                    (Vec::new(), None),
                     None,
                 );
                 (

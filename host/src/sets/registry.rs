@@ -543,6 +543,11 @@ impl Sets {
         self.state().watched.refusal(kind).cloned()
     }
 
+    /// Returns the state in the last status that this worker has written for a set.
+    pub(super) fn last_state(&self, uid: &str) -> Option<State> {
+        State::parse(self.state().sets.get(uid)?.counts.as_ref()?.state)
+    }
+
     /// Updates the metrics of a set.
     pub(super) fn count(&self, uid: &str, counts: SetCounts) {
         let mut state = self.state();

@@ -32,6 +32,7 @@ pub(super) async fn watch_members(sets: &Sets, set: &mut LiveSet) -> Result<(), 
     for (key, _) in set.members.inventory() {
         let entry = desired.and_then(|desired| desired.entry_of(key));
         if entry.is_none_or(|(_, entry)| entry.kind.is_none())
+            && set.members.leftover(key).is_none()
             && let Some(kind) = sets.kinds.preferred(key).await?
         {
             watched.extend(WatchedKind::of(&kind, key));

@@ -341,7 +341,7 @@ fn inputs_digest(run: &Run, owner: &Value) -> String {
         .chain([run.module()])
         .map(|module| module.digest())
         .collect();
-    let mut inputs = json!([content, configurator.parameters.to_value(), modules]);
+    let mut inputs = json!([content, run.parameters().to_value(), modules]);
     inputs.sort_all_objects();
     digest_of([inputs.to_string().as_bytes()])
 }

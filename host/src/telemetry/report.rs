@@ -2,6 +2,7 @@
 //!
 //! An object has *settled* when it no longer delays the host's readiness.
 
+pub(crate) mod reason;
 pub(crate) mod verdicts;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -140,6 +141,14 @@ pub struct WorkerReport {
     /// How the objects do during a canary.
     #[doc(hidden)]
     pub canary_health: configurator_core::canary::health::CanaryHealth,
+    /// The name of the canary's cohort, and the state of its objects.
+    #[doc(hidden)]
+    pub census: Option<
+        Box<(
+            std::sync::Arc<str>,
+            configurator_core::rollout::stage::Census,
+        )>,
+    >,
     /// The objects that have failed permanently, oldest first.
     pub failures: Vec<FailureStatus>,
     /// The objects whose last attempt failed, and that have attempts left.

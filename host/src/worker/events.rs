@@ -18,7 +18,7 @@ use futures::{Stream, StreamExt};
 use tokio::sync::{Notify, watch};
 
 use super::commands::command_stream;
-use super::handle::ModuleChange;
+use super::handle::RolloutMessage;
 use super::inspections::{InspectionEvent, Owner};
 use super::listing::Read;
 use super::related::RelatedChanges;
@@ -57,7 +57,7 @@ pub(super) enum WorkerEvent<E> {
     /// The reconciler has requested a retry of every permanently failed object.
     Retry,
     /// The reconciler has changed the module or the canary for future runs.
-    ModuleChanges(Vec<ModuleChange>),
+    ModuleChanges(Vec<RolloutMessage>),
     /// Runs have lent or reclaimed their slots.
     Slots(Vec<SlotEvent>),
     /// The result of an existence check: the Command's uid, and whether its target exists.
@@ -99,7 +99,7 @@ pub(super) enum WorkerEvent<E> {
 /// The notifications from the reconciler and the host.
 pub(super) struct Signals {
     retry: Arc<Notify>,
-    module_changes: Arc<Mailbox<ModuleChange>>,
+    module_changes: Arc<Mailbox<RolloutMessage>>,
     unavailable: watch::Receiver<BTreeMap<Server, UnavailableReason>>,
     /// `None` unless hosts share the objects.
     shards: Option<watch::Receiver<()>>,
@@ -109,7 +109,7 @@ impl Signals {
     pub(super) fn new(
         parts: &WorkerParts,
         retry: Arc<Notify>,
-        module_changes: Arc<Mailbox<ModuleChange>>,
+        module_changes: Arc<Mailbox<RolloutMessage>>,
     ) -> Self {
         Self {
             retry,
@@ -317,7 +317,12 @@ impl Worker {
             }
             WorkerEvent::ModuleChanges(module_changes) => {
                 for change in module_changes {
-                    self.on_module_change(change);
+                    match change {
+                        RolloutMessage::Change(change) => self.on_module_change(change),
+                        RolloutMessage::Excuse(key, uid, symptom) => {
+                            self.excuse(&key, &uid, symptom)
+                        }
+                    }
                 }
             }
             WorkerEvent::Slots(events) => self.on_slot_events(events),

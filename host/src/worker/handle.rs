@@ -5,8 +5,10 @@
 
 use std::sync::Arc;
 
-use configurator_core::canary::Fraction;
+use configurator_core::canary::health::Symptom;
+use configurator_core::canary::{Cohort, Fraction};
 use configurator_core::configurator::Configurator;
+use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use configurator_guest::module::Module;
 use kube::api::ApiResource;
@@ -17,75 +19,80 @@ use tokio_util::sync::CancellationToken;
 use super::WorkerReport;
 use crate::cache::ReadCache;
 use crate::rollout::Rollout;
+use crate::rollout::version::Version;
 use crate::tasks::liveness::unbounded;
 use crate::watching::mailbox::Mailbox;
 
 /// A change of the modules of a Configurator.
 pub(super) enum ModuleChange {
-    /// Makes this module the stable module for all objects.
-    Swap(Arc<Module>),
+    /// Makes this version the stable one for all objects.
+    Swap(Version),
     /// Starts a canary for these objects.
-    StartCanary(Fraction, Arc<Module>),
+    StartCanary(Cohort, Version),
     /// Rolls the canary back.
     RollBack,
-    /// The handle has already changed the modules of the selected objects. The fraction, if set, selects the objects that the canary
-    /// handles.
-    Applied(Selection, Option<Fraction>),
+    /// The handle has already changed the modules of the selected objects. The cohort, if set, has the objects that the canary handles.
+    Applied(Selection, Option<Cohort>),
 }
 
 impl ModuleChange {
-    /// Changes the modules. Returns the objects whose module changed, and the fraction that the canary now handles.
-    pub(super) fn apply(self, rollout: &Rollout) -> (Selection, Option<Fraction>) {
-        let canary = rollout.canary();
+    /// Changes the modules. Returns the objects whose module changed, and those that the canary now handles.
+    pub(super) fn apply(self, rollout: &Rollout) -> (Selection, Option<Cohort>) {
+        let canary = rollout.cohort();
+        let earlier = Vec::from_iter(canary.iter().map(|(cohort, _)| cohort.clone()));
         match self {
-            Self::Swap(module) => {
-                let is_same_module = |other: &Arc<Module>| other.digest() == module.digest();
+            Self::Swap(version) => {
                 let changed = match canary {
-                    Some((fraction, canary)) if is_same_module(&canary) => {
-                        Selection::Outside(fraction)
+                    Some((cohort, canary)) if canary.is(&version.handle) => {
+                        Selection::Outside(cohort)
                     }
-                    Some((fraction, _)) if is_same_module(&rollout.stable()) => {
-                        Selection::Within(fraction)
+                    Some(_) if rollout.stable_version().is(&version.handle) => {
+                        Selection::Within(earlier)
                     }
                     _ => Selection::All,
                 };
-                rollout.swap(module);
+                rollout.make_stable(version);
                 (changed, None)
             }
-            Self::StartCanary(fraction, module) => {
+            Self::StartCanary(cohort, version) => {
+                rollout.start_cohort(cohort.clone(), version);
                 // The objects of an earlier, larger canary return to the stable module.
-                let before = canary.map_or(fraction, |(before, _)| before);
-                rollout.start_canary(fraction, module);
-                let changed = Selection::Within(fraction.larger(before));
-                (changed, Some(fraction))
+                (
+                    Selection::Within([earlier, vec![cohort.clone()]].concat()),
+                    Some(cohort),
+                )
             }
             Self::Applied(changed, canary) => (changed, canary),
             Self::RollBack => {
                 rollout.roll_back();
-                let changed =
-                    canary.map_or(Selection::None, |(fraction, _)| Selection::Within(fraction));
-                (changed, None)
+                (Selection::Within(earlier), None)
             }
         }
     }
 }
 
+/// What a reconciler tells its worker about the rollout.
+pub(super) enum RolloutMessage {
+    /// The modules change.
+    Change(ModuleChange),
+    /// The stable version would also fail for the object with this name and uid, so this symptom does not count against the canary.
+    Excuse(ObjectRef, String, Symptom),
+}
+
 /// A selection of objects.
-#[derive(Clone, Copy)]
 pub(super) enum Selection {
-    None,
     All,
-    Within(Fraction),
-    Outside(Fraction),
+    /// The objects of any of these.
+    Within(Vec<Cohort>),
+    Outside(Cohort),
 }
 
 impl Selection {
-    pub(super) fn contains(self, uid: &str) -> bool {
+    pub(super) fn contains(&self, uid: &str) -> bool {
         match self {
-            Self::None => false,
             Self::All => true,
-            Self::Within(fraction) => fraction.contains(uid),
-            Self::Outside(fraction) => !fraction.contains(uid),
+            Self::Within(cohorts) => cohorts.iter().any(|cohort| cohort.contains(uid)),
+            Self::Outside(cohort) => !cohort.contains(uid),
         }
     }
 }
@@ -105,10 +112,10 @@ pub struct WorkerHandle {
     pub(super) retry: Arc<Notify>,
     /// The modules that the worker's runs use. The worker may not have applied the latest requested change yet.
     pub rollout: Arc<Rollout>,
-    pub(super) stable: Arc<Module>,
+    pub(crate) stable: Version,
     pub(super) has_canary: bool,
     pub(super) is_machine: bool,
-    pub(super) module_changes: Arc<Mailbox<ModuleChange>>,
+    pub(super) module_changes: Arc<Mailbox<RolloutMessage>>,
     pub(super) task: JoinHandle<Option<()>>,
 }
 
@@ -127,15 +134,29 @@ impl WorkerHandle {
     /// In a chain, the worker applies the change itself, so that no run starts on the new module before the worker has marked every object
     /// as needing a run.
     pub fn swap(&mut self, module: Arc<Module>) {
-        self.stable = module.clone();
+        self.make_stable(module.into());
+    }
+
+    pub(crate) fn make_stable(&mut self, version: Version) {
+        self.stable = version.clone();
         self.has_canary = false;
-        self.change_module(ModuleChange::Swap(module));
+        self.change_module(ModuleChange::Swap(version));
     }
 
     /// Starts a canary. Works like [`swap`](Self::swap), but only for these objects.
     pub fn start_canary(&mut self, fraction: Fraction, module: Arc<Module>) {
+        self.start_cohort(fraction.into(), module.into());
+    }
+
+    pub(crate) fn start_cohort(&mut self, cohort: Cohort, version: Version) {
         self.has_canary = true;
-        self.change_module(ModuleChange::StartCanary(fraction, module));
+        self.change_module(ModuleChange::StartCanary(cohort, version));
+    }
+
+    /// Tells the worker that the stable version would fail for an object too.
+    pub(crate) fn excuse(&self, key: ObjectRef, uid: String, symptom: Symptom) {
+        self.module_changes
+            .post(RolloutMessage::Excuse(key, uid, symptom));
     }
 
     /// Rolls the canary back. Each of its objects gets one more run, with the stable module.
@@ -154,13 +175,13 @@ impl WorkerHandle {
             }
             false => change,
         };
-        self.module_changes.post(change);
+        self.module_changes.post(RolloutMessage::Change(change));
     }
 
     /// Returns the module of all objects that the canary does not handle.
     #[must_use]
     pub const fn stable(&self) -> &Arc<Module> {
-        &self.stable
+        &self.stable.module
     }
 
     /// Returns whether there is a canary.

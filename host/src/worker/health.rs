@@ -1,6 +1,7 @@
 //! Records how each attempt went, so that the host can compare a canary with the stable module.
 
 use configurator_core::canary::health::Symptom;
+use configurator_core::request::ObjectRef;
 use configurator_core::run::{Finish, RunEnd, RunMember, RunOutcome};
 
 use super::Worker;
@@ -27,6 +28,15 @@ impl Worker {
             symptom
         });
         self.queue.note_health(key, uid, symptom);
+    }
+
+    /// Treats an object as one that has failed in this way on the stable module.
+    pub(super) fn excuse(&mut self, key: &ObjectRef, uid: &str, symptom: Symptom) {
+        if self.queue.excuse(key, uid, symptom.clone()) {
+            self.records().open(uid, |record| {
+                record.stable_failure = Some(Box::new(symptom))
+            });
+        }
     }
 
     /// Tells the runs how the objects of a new canary have failed on the stable module.

@@ -45,6 +45,7 @@ mod modules;
 mod objects;
 mod peers;
 mod real;
+mod rehearsal;
 mod replay;
 mod sets;
 mod shares;
@@ -191,6 +192,9 @@ fn main() -> Result<()> {
     }
     if is_named("graph-memory") {
         runtime.block_on(sets::real::memory(&mut figures))?;
+    }
+    if is_named("rehearsal") {
+        runtime.block_on(rehearsal::measure(&mut figures))?;
     }
     if is_named("cluster") {
         runtime.block_on(cluster::measure(&mut figures))?;

@@ -49,7 +49,7 @@ groups:
           summary: The host {{ $labels.instance }} waits for the cluster, and has not started.
       - alert: ConfiguratorBlocked
         expr: >-
-          max by (configurator_namespace, configurator, reason) (configurator_condition{job="configurator", type="Ready", status="False", reason!~"Suspended|RunningPrevious"}) > 0
+          max by (configurator_namespace, configurator, reason) (configurator_condition{job="configurator", type="Ready", status="False", reason!~"Suspended|RunningPrevious|RolloutHeld|RolloutHalted"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

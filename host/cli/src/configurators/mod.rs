@@ -7,6 +7,7 @@ pub mod get;
 pub mod logs;
 pub mod release;
 pub mod rollback;
+pub mod rollout;
 pub mod status;
 
 use anyhow::{Result, anyhow, bail};

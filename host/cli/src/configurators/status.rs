@@ -8,7 +8,7 @@ use configurator_console::queries::hosts;
 use configurator_console::queries::sets::{configurator_of, hold_of};
 use configurator_core::evidence::Doubt;
 use configurator_core::request::ObjectRef;
-use configurator_host::resource::{self, Configurator, ConfiguratorStatus};
+use configurator_host::resource::{self, Configurator, ConfiguratorStatus, StageStatus};
 use serde_json::Value;
 
 use super::{ConfiguratorArgs, doubts};
@@ -108,6 +108,14 @@ fn describe(configurator: &Configurator, doubts: &[Doubt]) -> String {
             + "No host has reported a status. Check that a host runs and selects this Configurator.\n";
     };
     text += &escaped_table(summary(status).into_iter());
+    let rehearsal = status.rollout.iter().flat_map(|rollout| &rollout.rehearsal);
+    let groups = Vec::from_iter(rehearsal.flat_map(|rehearsal| rehearsal.phrases()).map(
+        |(phrase, effect)| match effect {
+            Some(effect) => [phrase, effect.examples.join(", "), effect.paths.join("\n")],
+            None => [phrase, String::new(), String::new()],
+        },
+    ));
+    text += &section(["REHEARSAL", "FOR EXAMPLE", "PATHS"], groups.into_iter());
     let conditions = status.conditions.iter().map(|condition| {
         if condition.type_ == "Ready"
             && condition.status == "True"
@@ -210,6 +218,15 @@ fn summary(status: &ConfiguratorStatus) -> Vec<[String; 2]> {
         ("Objects:", counts),
         ("Module:", status.module_digest.clone()),
         ("Previous module:", status.previous_module_digest.clone()),
+        ("Revision:", status.revision.clone()),
+        (
+            "Rollout:",
+            status.rollout.as_ref().map(|rollout| match rollout.stage {
+                // The table and the conditions have the rest.
+                StageStatus::Held => format!("{} waits for approval", rollout.revision),
+                _ => rollout.message.clone(),
+            }),
+        ),
         ("Canary:", canary),
         ("Rolled back:", rolled_back),
         ("Hosts:", (!hosts.is_empty()).then(|| hosts.join(", "))),

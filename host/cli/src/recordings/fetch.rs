@@ -69,19 +69,9 @@ pub fn fetch(args: &FetchArgs) -> Result<ExitCode> {
 impl FetchArgs {
     /// Copies the recordings of one Pod, and returns their number.
     fn copy(&self, pod: &str, folder: &Path) -> Result<usize> {
-        // Validate the name, because it becomes part of a path and an argument of kubectl.
-        ensure!(
-            pod.starts_with(char::is_alphanumeric) && !pod.contains('/'),
-            "the name of the Pod is invalid"
-        );
         let (archive, output) = io::pipe()?;
-        let mut kubectl = self
-            .cluster
-            .kubectl("exec")
-            .arg(pod)
-            .args(["--namespace", &self.hosts.host_namespace])
-            .args(["--container", &self.hosts.container])
-            .args(["--", "configurator", "recordings", "export"])
+        let mut kubectl = (self.hosts.exec(&self.cluster, pod, &[])?)
+            .args(["recordings", "export"])
             .args(self.filter.to_args())
             .stdin(Stdio::null())
             .stdout(output)

@@ -4,7 +4,10 @@ use std::collections::BTreeSet;
 
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
-use configurator_host::resource::{Configurator, ConfiguratorStatus, CountsStatus, kind_of};
+use configurator_host::resource::{
+    Configurator, ConfiguratorStatus, CountsStatus, RehearsalStatus, RolloutStatus, StageStatus,
+    kind_of,
+};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use maud::{Markup, html};
 
@@ -70,6 +73,7 @@ pub(super) async fn page(reader: &Reader, key: &ObjectRef) -> Result<Page, Error
         @if has_runs { (figures(&numbers)) }
         (causes(reader, &problems))
         (missing_permissions(key, &status, &problems))
+        @if let Some(rollout) = &status.rollout { (rehearsal(rollout)) }
         (conditions(reader, configurator, &status))
         (module(configurator, &status))
         @if has_runs { (object_list::objects(reader, configurator, &objects, &sets, &problems)) }
@@ -137,6 +141,31 @@ fn missing_permissions(
     card("Missing permissions", "", body)
 }
 
+fn rehearsal(rollout: &RolloutStatus) -> Markup {
+    let tone = match rollout.stage {
+        StageStatus::Rehearsing | StageStatus::Canary => Tone::Active,
+        StageStatus::Held => Tone::Waiting,
+        StageStatus::Halted => Tone::Bad,
+        StageStatus::Promoted => Tone::Good,
+    };
+    let phrases = Vec::from_iter(rollout.rehearsal.iter().flat_map(RehearsalStatus::phrases));
+    let step = rollout
+        .step
+        .map(|step| format!(", in step {step}"))
+        .unwrap_or_default();
+    let body = html! {
+        p { (tone.badge(&format!("{:?}", rollout.stage))) " " code { (rollout.revision) } " replaces " code { (rollout.from) } (step) }
+        @if !phrases.is_empty() {
+            (table(&["Rehearsal", "Paths", "For example"], &phrases, |(phrase, effect)| html! {
+                td { (phrase) }
+                td.message { @for path in effect.iter().flat_map(|effect| &effect.paths) { code { (path) } br; } }
+                td.muted { (effect.map(|effect| effect.examples.join(", ")).unwrap_or_default()) }
+            }))
+        }
+    };
+    card("Rollout", "", body)
+}
+
 fn conditions(reader: &Reader, configurator: &Configurator, status: &ConfiguratorStatus) -> Markup {
     let rows = table(
         &["Condition", "Status", "Reason", "Message", "Age"],
@@ -179,6 +208,7 @@ fn module(configurator: &Configurator, status: &ConfiguratorStatus) -> Markup {
     let stable = facts(&[
         ("Source", spec.display_name()),
         ("Running", status.module_digest.clone().unwrap_or_default()),
+        ("Revision", status.revision.clone().unwrap_or_default()),
         ("Pinned to", spec.digest.clone().unwrap_or_default()),
         (
             "Previous",

@@ -200,7 +200,7 @@ async fn planned(
     name: &str,
 ) -> Markup {
     let Some(planner) = reader.app.options.reachable_planner() else {
-        return html! { p.empty { "For the desired values and for removed fields, run " code { "configurator plan" } " in a host's Pod, or start the console with --admin-socket." } };
+        return html! { p.empty { "For the desired values and for removed fields, run " code { "configurator plan" } ", or start the console while the host runs." } };
     };
     let request = PreviewRequest::new(configurator.clone(), Subject::Stored(vec![owner.clone()]));
     let mut planned = match planner.preview(request).await {

@@ -1,9 +1,11 @@
-//! Retries, suspends and rolls back a Configurator. No function waits for the hosts.
+//! Retries, suspends, approves and rolls back a Configurator. No function waits for the hosts.
 
 use configurator_host::configurator::reconciler::RETRY_ANNOTATION;
 use configurator_host::objects;
-use configurator_host::resource::{Configurator, ConfiguratorStatus, kind_of};
-use configurator_host::rollout::canary::ROLLBACK_ANNOTATION;
+use configurator_host::resource::{
+    Configurator, ConfiguratorStatus, RolloutStatus, StageStatus, kind_of,
+};
+use configurator_host::rollout::canary::{ROLLBACK_ANNOTATION, ROLLBACK_REVISION_ANNOTATION};
 use kube::api::{Patch, PatchParams};
 use kube::{Client, ResourceExt as _};
 use serde_json::{Value, json};
@@ -30,6 +32,87 @@ pub async fn retry(client: &Client, found: &Configurator) -> Result<(), Error> {
     .await
 }
 
+/// Asks the hosts to try the declared module again, which they have rolled back.
+///
+/// # Errors
+/// Fails if the hosts have rolled nothing back, or the cluster rejects the change.
+#[doc(hidden)]
+pub async fn retry_rollout(client: &Client, found: &Configurator) -> Result<(), Error> {
+    let Some(rolled_back) = found
+        .status
+        .as_ref()
+        .and_then(|status| status.rolled_back.as_ref())
+    else {
+        return Err(Error::conflict(format!(
+            "{} has no module that was rolled back",
+            found.key()
+        )));
+    };
+    let attempt = rolled_back
+        .attempt
+        .max(found.spec.module.rollout.attempt)
+        .unwrap_or(0)
+        .saturating_add(1);
+    patch(
+        client,
+        found,
+        json!({"spec": {"module": {"rollout": {"attempt": attempt}}}}),
+    )
+    .await
+}
+
+/// Returns the rollout that waits for its approval, unless the spec has changed since.
+#[doc(hidden)]
+#[must_use]
+pub fn held_rollout(found: &Configurator) -> Option<&RolloutStatus> {
+    let status = (found.status.as_ref())
+        .filter(|status| status.observed_generation == found.metadata.generation)?;
+    status
+        .rollout
+        .as_deref()
+        .filter(|rollout| rollout.stage == StageStatus::Held)
+}
+
+/// Lets a revision proceed, and returns its name. The default is the one that waits for its approval.
+///
+/// # Errors
+/// Fails if the Configurator has no rehearsal, if another revision or none waits, or if the cluster rejects the change.
+#[doc(hidden)]
+pub async fn approve(
+    client: &Client,
+    found: &Configurator,
+    revision: Option<&str>,
+) -> Result<String, Error> {
+    let (key, held) = (
+        found.key(),
+        held_rollout(found).map(|rollout| rollout.revision.as_str()),
+    );
+    let problem = match (revision, held) {
+        _ if found.spec.module.rollout.rehearse.is_none() => {
+            format!("{key} has no spec.module.rollout.rehearse, so nothing needs an approval")
+        }
+        (Some(named), _) if !named.starts_with("rev-") => format!(
+            "{named:?} is no revision; `configurator status {key}` shows one that starts with rev-"
+        ),
+        (Some(named), Some(held)) if named != held => format!(
+            "{key} waits with {held}, not with {named}; check it with `configurator status {key}`"
+        ),
+        (None, None) => {
+            format!("no revision of {key} waits for approval; see `configurator status {key}`")
+        }
+        (Some(revision), _) | (None, Some(revision)) => {
+            patch(
+                client,
+                found,
+                json!({"spec": {"module": {"rollout": {"approved": revision}}}}),
+            )
+            .await?;
+            return Ok(revision.to_owned());
+        }
+    };
+    Err(Error::conflict(problem))
+}
+
 /// Sets `spec.suspend`.
 ///
 /// # Errors
@@ -52,11 +135,11 @@ pub async fn roll_back(
     found: &Configurator,
     to: Option<&str>,
 ) -> Result<String, Error> {
-    let target = rollback_target(found, to)?;
+    let (target, revision) = rollback_target(found, to)?;
     let pinned = json!({
         "metadata": {
             "resourceVersion": found.resource_version(),
-            "annotations": {ROLLBACK_ANNOTATION: target},
+            "annotations": {ROLLBACK_ANNOTATION: target, ROLLBACK_REVISION_ANNOTATION: revision},
         },
         "spec": {"module": {"digest": target}},
     });
@@ -64,28 +147,39 @@ pub async fn roll_back(
     Ok(target)
 }
 
-pub(crate) fn rollback_target(found: &Configurator, to: Option<&str>) -> Result<String, Error> {
+/// Returns the digest to pin, and with a rehearsal its revision.
+pub(crate) fn rollback_target(
+    found: &Configurator,
+    to: Option<&str>,
+) -> Result<(String, Option<String>), Error> {
     let name = found.key();
     let default = found.status.as_ref().and_then(|status| {
-        match status.canary.is_some() || is_ahead_of_stable(found, status) {
-            true => status.module_digest.as_deref(),
-            false => status.previous_module_digest.as_deref(),
+        let is_staged = (status.rollout.as_ref())
+            .is_some_and(|rollout| rollout.stage != StageStatus::Promoted)
+            || status.revision.is_some() && status.rolled_back.is_some();
+        match is_staged || status.canary.is_some() || is_ahead_of_stable(found, status) {
+            true => Some((status.module_digest.clone()?, status.revision.clone())),
+            false => Some((
+                status.previous_module_digest.clone()?,
+                status.previous_revision.clone(),
+            )),
         }
     });
-    let Some(target) = to.or(default).map(str::to_owned) else {
+    let Some((target, revision)) = to.map(|digest| (digest.to_owned(), None)).or(default) else {
         return Err(Error::conflict(format!(
             "{name} has no previous module; pass --to with a digest from `configurator inspect`"
         )));
     };
     // The digest alone is not enough. A pinned module may still be a canary. The host may also have rejected it because it knows no stable
     // module. A rollback applies the module to all objects.
-    let is_already_requested = found.annotations().get(ROLLBACK_ANNOTATION) == Some(&target);
+    let is_already_requested = found.annotations().get(ROLLBACK_ANNOTATION) == Some(&target)
+        && found.annotations().get(ROLLBACK_REVISION_ANNOTATION) == revision.as_ref();
     if is_already_requested && found.spec.module.digest.as_ref() == Some(&target) {
         return Err(Error::conflict(format!(
             "{name} is already pinned to {target}"
         )));
     }
-    Ok(target)
+    Ok((target, revision))
 }
 
 /// Returns whether the declared source code has failed to replace the stable module. The previous module is then two edits back.

@@ -207,7 +207,8 @@ pub fn standstill(configurator: &Configurator) -> Option<String> {
         .find(|condition| condition.type_ == "Ready")?;
     let is_stopped = match ready.reason.as_str() {
         "Loading" => true,
-        "RunningPrevious" | "RegistrationFailed" | "CertificateInvalid" => false,
+        "RunningPrevious" | "RolloutHeld" | "RolloutHalted" | "RegistrationFailed"
+        | "CertificateInvalid" => false,
         _ => ready.status == "False",
     };
     is_stopped.then(|| format!("the Configurator is not ready ({})", ready.reason))

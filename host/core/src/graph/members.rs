@@ -131,6 +131,13 @@ impl Members {
         self.standings.get(key)
     }
 
+    /// Returns why the host may not prune a member, if it is a [leftover](Standing::leftover).
+    #[must_use]
+    #[doc(hidden)]
+    pub fn leftover(&self, key: &MemberKey) -> Option<&str> {
+        self.standing(key)?.leftover.as_deref()
+    }
+
     /// Changes the standing of a member, and returns whether it differs now.
     #[doc(hidden)]
     pub fn change_standing(&mut self, key: &MemberKey, change: impl FnOnce(&mut Standing)) -> bool {

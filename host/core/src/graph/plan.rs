@@ -272,10 +272,15 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
     let is_ready = (graph.entries().iter().zip(&entries))
         .all(|(entry, state)| !members.holds_prunes(&entry.key, state));
     let mut removal = Removal::new(input.policy, input.now, true);
+    let mut leftovers = Removal::new(input.policy, input.now, true);
     for (key, known) in members.without_entry() {
-        removal.push(key, known);
+        match members.leftover(key) {
+            Some(_) => leftovers.push(key, known),
+            None => removal.push(key, known),
+        }
     }
     actions.extend(removal.records(input.version));
+    actions.extend(leftovers.records(input.version));
     // Only a prune needs the count.
     let count = match removal.len() {
         0 => 0,
@@ -298,13 +303,20 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
     let is_due = is_ready && !awaits_rollout && drain.is_none() || graph.prunes_early;
     let is_settled =
         !(entries.iter()).any(|state| matches!(state, EntryState::Unknown | EntryState::Writing));
-    let removals = match (is_allowed, is_due) {
+    let mut removals = match (is_allowed, is_due) {
         (true, true) => removal.run(members, &mut actions, &mut budget, &mut wake),
         (true, false) if is_settled => {
             removal.release(members, &mut actions, &mut budget, &mut wake)
         }
         _ => removal.hold(),
     };
+    removals.extend(leftovers.hold().into_iter().map(|(key, deferred)| {
+        let reason = members
+            .leftover(&key)
+            .filter(|_| input.pruning != Pruning::Suspended);
+        let state = reason.map_or(deferred, |reason| RemovalState::Failed(reason.to_owned()));
+        (key, state)
+    }));
     let needs_confirmation = is_due && !is_allowed && input.pruning != Pruning::Suspended;
     let state = if needs_confirmation && unread.is_empty() {
         SetState::Unconfirmed {

@@ -27,6 +27,8 @@ pub struct Standing {
     pub is_stranded: bool,
     /// Whether a Job without an entry has completed or failed. `None` until the host has read it.
     pub has_finished: Option<bool>,
+    /// The missing rule, if the member has no entry and the host may not prune it. Such a *leftover* holds up nothing else.
+    pub leftover: Option<String>,
 }
 
 /// Work of an older template that the status of its workload omits. The set prunes nothing, and is not ready while it has something to prune.

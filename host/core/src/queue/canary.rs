@@ -3,8 +3,9 @@
 use super::Queue;
 use super::batches::{Lane, RunUnit};
 use super::object_state::Work;
-use crate::canary::Fraction;
+use crate::canary::{Cohort, Fraction, position};
 use crate::request::ObjectRef;
+use crate::rollout::stage::Spare;
 use crate::run::Chain;
 use crate::time::Timestamp;
 
@@ -17,12 +18,76 @@ pub struct CanaryObjects {
     pub awaited: u32,
 }
 
+/// A live object during a canary.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy)]
+pub struct CohortObject<'a> {
+    /// The name.
+    pub key: &'a ObjectRef,
+    /// The uid.
+    pub uid: &'a str,
+    /// True if the canary handles it.
+    pub is_inside: bool,
+    /// True if it fails on the stable revision, and in no other way since.
+    pub is_broken: bool,
+    /// True if its last attempt has failed.
+    pub is_failing: bool,
+    /// True if its run waits for something.
+    pub is_paused: bool,
+    /// True if its first run on the canary is due or in progress.
+    pub awaits_run: bool,
+}
+
 impl<R> Queue<R> {
+    /// Returns the objects that the canary handles.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn cohort(&self) -> Option<&Cohort> {
+        self.canary.as_ref()
+    }
+
+    /// Returns all objects that are not being deleted.
+    #[doc(hidden)]
+    pub fn cohort_objects(&self) -> impl Iterator<Item = CohortObject<'_>> {
+        self.objects.iter().filter_map(|(key, state)| {
+            let live = state.live.as_ref().filter(|live| !live.is_deleting)?;
+            Some(CohortObject {
+                key,
+                uid: &live.uid,
+                is_inside: live.is_canary,
+                is_broken: live.health.is_broken(),
+                is_failing: live.health.is_failing(),
+                is_paused: matches!(state.work, Work::Paused(_)),
+                awaits_run: live.awaits_canary_run
+                    && (state.work != Work::Idle || live.pending.is_some()),
+            })
+        })
+    }
+
+    /// Returns the object that a growing canary would take next, or rather the next one that works.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn spare(&self) -> Option<Spare> {
+        let outside = self.cohort_objects().filter(|object| !object.is_inside);
+        let object = outside.min_by_key(|object| (object.is_broken, position(object.uid)))?;
+        Some(Spare {
+            uid: object.uid.to_owned(),
+            is_fit: !object.is_broken,
+        })
+    }
+
     /// Sets the fraction of objects that the canary handles, or `None` to remove the canary. Canary objects run on a different module, so
     /// they never share a batch with other objects. Splits the waiting batches accordingly, and records that every canary object still
     /// needs a canary run.
     pub fn set_canary(&mut self, canary: Option<Fraction>, now: Timestamp) {
-        self.canary = canary;
+        self.set_cohort(canary.map(Cohort::from), now);
+    }
+
+    /// Works like [`set_canary`](Self::set_canary).
+    #[doc(hidden)]
+    pub fn set_cohort(&mut self, cohort: Option<Cohort>, now: Timestamp) {
+        self.canary = cohort;
+        let canary = self.canary.as_ref();
         for state in self.objects.values_mut() {
             if let Some(live) = &mut state.live {
                 live.is_canary = canary.is_some_and(|canary| canary.contains(&live.uid));
@@ -47,7 +112,7 @@ impl<R> Queue<R> {
     /// Counts the objects that the canary handles. Returns `None` without a canary, or until the watch has listed all objects.
     #[must_use]
     pub fn canary_objects(&self) -> Option<CanaryObjects> {
-        self.canary.filter(|_| self.is_listed)?;
+        self.canary.as_ref().filter(|_| self.is_listed)?;
         let mut counts = CanaryObjects::default();
         for state in self.objects.values() {
             let live = state.live.as_ref();
@@ -68,7 +133,7 @@ impl<R> Queue<R> {
 
     /// Returns whether the canary handles the object that runs next under this name.
     pub(super) fn is_canary(&self, key: &ObjectRef) -> bool {
-        let uid = self.next_uid(key).zip(self.canary);
+        let uid = self.next_uid(key).zip(self.canary.as_ref());
         uid.is_some_and(|(uid, canary)| canary.contains(uid))
     }
 

@@ -24,6 +24,14 @@ enum Latest {
 }
 
 impl Health {
+    pub(super) fn is_broken(&self) -> bool {
+        self.latest == Latest::Broken
+    }
+
+    pub(super) const fn is_failing(&self) -> bool {
+        !matches!(self.latest, Latest::Unknown | Latest::Healthy)
+    }
+
     /// Returns whether the object fails, and the host has not seen it healthy since it began to use a canary.
     pub(super) fn fails_from_the_start(&self) -> bool {
         matches!(self.latest, Latest::Broken | Latest::Unexplained)
@@ -51,6 +59,21 @@ impl<R> Queue<R> {
             (_, Latest::Healthy | Latest::Regressed) => Latest::Regressed,
             _ => Latest::Unexplained,
         };
+    }
+
+    /// Records that the stable module would fail too, where the canary has this symptom. Returns false if the object has recovered.
+    #[doc(hidden)]
+    pub fn excuse(&mut self, key: &ObjectRef, uid: &str, symptom: Symptom) -> bool {
+        let live = self
+            .live_mut(key)
+            .filter(|live| live.uid == uid && live.health.is_failing());
+        live.map(|live| {
+            live.health = Health {
+                latest: Latest::Broken,
+                stable_failure: Some(Box::new(symptom)),
+            }
+        })
+        .is_some()
     }
 
     /// Returns the uids of the canary's objects that failed on the stable module, with their symptoms.

@@ -285,7 +285,7 @@ impl<R> Queue<R> {
 
     /// Stores an observed object, and returns the kind of event.
     pub(super) fn update(&mut self, observed: ObjectObservation) -> WatchEvent {
-        let canary = self.canary;
+        let canary = self.canary.as_ref();
         let state = self
             .objects
             .entry(observed.key)

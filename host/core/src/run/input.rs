@@ -71,6 +71,15 @@ impl Run {
         }))
     }
 
+    /// Returns the value of `spec.parameters` that belongs to the run's module.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn parameters(&self) -> &Document {
+        self.module()
+            .parameters()
+            .unwrap_or(&self.configurator.parameters)
+    }
+
     fn context(&self, phase: &Phase) -> Context {
         Context {
             configurator: self.configurator.key.name.clone(),
@@ -85,7 +94,7 @@ impl Run {
             },
             now: self.entered_at,
             seed: handler_seed(&self.id, &phase.name, 1),
-            parameters: self.configurator.parameters.clone(),
+            parameters: self.parameters().clone(),
             run_id: self.id.clone(),
         }
     }
@@ -101,7 +110,7 @@ impl Run {
             cause: entry.cause.clone(),
             now: self.entered_at,
             seed: handler_seed(&self.id, &entry.path, entry.entry),
-            parameters: overlaid(&self.configurator.parameters, &entry.parameters),
+            parameters: overlaid(self.parameters(), &entry.parameters),
             run_id: self.id.clone(),
         }
     }

@@ -110,7 +110,7 @@ impl Run {
     #[doc(hidden)]
     #[must_use]
     pub fn basis(&self, members: &[RunMember]) -> String {
-        let mut parts = vec![self.configurator.parameters.to_string()];
+        let mut parts = vec![self.parameters().to_string()];
         parts.extend((self.leaf.iter()).map(|leaf| json!(leaf.entry.parameters).to_string()));
         for member in members {
             parts.push(self.steady_view(member).to_string());

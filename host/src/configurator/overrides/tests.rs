@@ -52,7 +52,7 @@ fn the_condition_names_exactly_the_fields_that_do_not_apply() {
         let mut spec = json!({"watch": {"apiVersion": "v1", "kind": "ConfigMap"}, "module": {"oci": {"reference": "a"}}, "chain": {"phases": [{"name": "root"}]}});
         let mut parsed: Value = configurator_yaml::from_str(&format!("spec: {change}")).unwrap();
         merge(&mut spec, parsed["spec"].take());
-        let metadata = json!({"name": "a", "annotations": {ROLLBACK_ANNOTATION: "rolled-back"}});
+        let metadata = json!({"name": "a", "annotations": {crate::rollout::canary::ROLLBACK_ANNOTATION: "rolled-back"}});
         let resource: resource::Configurator =
             serde_json::from_value(json!({"metadata": metadata, "spec": spec})).expect(row);
         let found = Overrides::of(&Facts {

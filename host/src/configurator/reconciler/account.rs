@@ -9,6 +9,7 @@ use crate::declaration::permissions::{Permission, Permissions, WatchedResource};
 use crate::host_context::HostContext;
 use crate::objects;
 use crate::resource::ConfiguratorSpec;
+use crate::telemetry::report::reason::Reason;
 use crate::tenancy::permissions::is_allowed;
 
 /// Checks that the API server accepts the impersonation, and that the ServiceAccount may read the objects that the spec refers to.
@@ -26,7 +27,7 @@ pub(super) async fn check_account(
             let message = format!("the host cannot act as the {account}; it retries: {reason}");
             Refusal {
                 is_denial,
-                ..Refusal::temporary("CannotImpersonate", message)
+                ..Refusal::temporary(Reason::CannotImpersonate, message)
             }
         },
     )?;
@@ -78,14 +79,14 @@ pub(super) async fn check_permissions_of(
                 let message = format!(
                     "the {account} may not {permission}: grant the permission with a Role and a RoleBinding; the host retries"
                 );
-                return Err(Refusal::denied("ServiceAccountForbidden", message));
+                return Err(Refusal::denied(Reason::ServiceAccountForbidden, message));
             }
             Err(error) => {
                 let message = format!(
                     "cannot check whether the {account} may {permission}; the host retries: {}",
                     objects::describe_error(&error)
                 );
-                return Err(Refusal::temporary("CheckFailed", message));
+                return Err(Refusal::temporary(Reason::CheckFailed, message));
             }
         }
     }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use configurator_core::restore::RESTORE_LABEL;
+use configurator_core::rollout::choice::{self, Declared, Refused, Stored, Substitute, Worker};
 use futures::future::BoxFuture;
 use kube::ResourceExt as _;
 
@@ -16,11 +17,10 @@ use crate::host_context::HostContext;
 use crate::modules::SourceError;
 use crate::resource;
 use crate::rollout::canary;
-use crate::rollout::last_good::{AllRecords, Doubt, Record, RevisionStore};
+use crate::rollout::last_good::{AllRecords, Doubt, Record, Revision, RevisionStore};
+use crate::rollout::version::Identity;
 use crate::telemetry::metrics::Series;
-
-/// The reason of a refusal that `configurator restore` ends.
-pub(super) const REVISION_HELD: &str = "RevisionHeld";
+use crate::telemetry::report::reason::Reason;
 
 pub(super) struct Attempt {
     pub(super) host: Arc<HostContext>,
@@ -29,10 +29,13 @@ pub(super) struct Attempt {
     pub(super) series: Series,
     /// The digest of the module that ran last.
     pub(super) last_digest: Option<String>,
+    /// The name of the revision that ran last, if the status has one.
+    pub(super) last_revision: Option<String>,
+    /// The refusal that an earlier attempt has led to, although it could load the generation.
+    pub(super) refusal: Option<Refusal>,
     /// The digests of the texts that the store must keep.
     pub(super) in_use: Vec<String>,
-    pub(super) has_worker: bool,
-    pub(super) is_suspended: bool,
+    pub(super) worker: Worker,
     pub(super) has_webhooks: bool,
 }
 
@@ -83,7 +86,7 @@ impl Attempt {
             .await;
             edited = checked.texts.edited(&checked.client, host.seed);
             // A running worker already has the stable module, so the host need not fetch it.
-            let needs_stable = !self.has_worker && canary::policy(resource).is_some();
+            let needs_stable = self.worker == Worker::Stopped && canary::is_gradual(resource);
             let mut unread = None;
             if needs_stable {
                 match self.read_record().await {
@@ -104,19 +107,40 @@ impl Attempt {
             let loaded = load(host, checked, resource, earlier).await;
             self.series
                 .module_loaded(host.clock.now().since(started_at));
-            // Only the stable module of the status needs no record, which may forbid a canary.
-            let is_stable =
-                |loaded: &LoadedConfigurator| Some(&*loaded.module.digest().to_string()) == last;
+            let identity = |loaded: &LoadedConfigurator| {
+                Identity::new(
+                    resource,
+                    &loaded.module.digest().to_string(),
+                    &resource.spec.parameters,
+                )
+            };
+            // Only the stable version of the status needs no record, which may forbid a canary.
+            let is_stable = |loaded: &LoadedConfigurator| {
+                let Identity {
+                    digest, revision, ..
+                } = identity(loaded);
+                Some(&*digest) == last && (revision.is_none() || revision == self.last_revision)
+            };
             if let Some(refusal) = unread.filter(|_| !loaded.as_ref().is_ok_and(is_stable)) {
                 return Err(loaded.err().filter(|own| own.is_denial).unwrap_or(refusal));
             }
             let loaded = loaded?;
             if needs_stable && last.is_none() && record.is_none() {
-                self.check_restored(loaded.module.digest().to_string())
-                    .await?;
+                self.check_restored(&identity(&loaded)).await?;
             }
             if let Some(record) = &record {
-                check_doubt(resource, record, Some(&loaded.module.digest().to_string()))?;
+                check_doubt(resource, record, &identity(&loaded))?;
+            }
+            if let Some(refusal) = self.refusal.clone() {
+                return Err(refusal);
+            }
+            // The record has the parameters of earlier modules.
+            let pins_phases =
+                (loaded.configurator.machine.as_ref()).is_some_and(|machine| machine.pins_modules);
+            if record.is_none() && pin::is_earlier(resource, &loaded) {
+                record = self.read_record().await?;
+            } else if record.is_none() && pins_phases && self.worker == Worker::Stopped {
+                record = self.read_record().await.ok().flatten();
             }
             keep_texts(host, loaded, &self.in_use).await
         };
@@ -148,10 +172,11 @@ impl Attempt {
     }
 
     /// Checks that a module without a known predecessor is not the canary of a restored Configurator.
-    async fn check_restored(&self, digest: String) -> Result<(), Refusal> {
+    async fn check_restored(&self, version: &Identity) -> Result<(), Refusal> {
         if !self.host.settings.detects_restores {
             return Ok(());
         }
+        let digest = version.name();
         let cause = if self.resource.labels().contains_key(RESTORE_LABEL) {
             format!(
                 "the Configurator was restored from a backup, and the module {digest} may be a canary"
@@ -162,7 +187,7 @@ impl Attempt {
                 .map_err(|fault| unreadable(&fault.message))?;
             if !all
                 .latest(&self.resource.key())
-                .is_some_and(|(_, record)| record.doubts(&digest))
+                .is_some_and(|(_, record)| record.doubts(version))
             {
                 return Ok(());
             }
@@ -170,7 +195,7 @@ impl Attempt {
         };
         let remedy = "an administrator runs `configurator restore` to continue with the stable module; to run this one for all objects, remove spec.module.rollout";
         Err(Refusal::temporary(
-            REVISION_HELD,
+            Reason::RevisionHeld,
             format!("{cause}; {remedy}"),
         ))
     }
@@ -178,43 +203,55 @@ impl Attempt {
     /// Loads what a host that never restarted would still have. After a denial, those are the webhooks of an earlier generation.
     async fn fall_back(&self, refusal: &Refusal, record: &mut Option<Record>) -> Fallback {
         let (host, newest) = (&*self.host, &self.resource);
-        // A suspension must stop the runs of any generation, so a running one starts again with it.
-        let must_suspend = newest.spec.suspend && !self.is_suspended && !refusal.is_denial;
-        if self.has_worker && !must_suspend
-            || refusal.is_denial && (self.has_webhooks || newest.spec.webhooks.is_none())
-        {
-            return Fallback::Needless;
-        }
-        if record.is_none() {
+        let mut refused = Refused {
+            refusal: match refusal {
+                Refusal {
+                    is_denial: true, ..
+                } => choice::Refusal::Denied,
+                _ if refusal.is(Reason::RevisionHeld) => choice::Refusal::Held,
+                _ => choice::Refusal::Broken,
+            },
+            suspends: newest.spec.suspend,
+            lacks_webhooks: newest.spec.webhooks.is_some() && !self.has_webhooks,
+            worker: self.worker,
+            stored: Stored::Unread,
+        };
+        if record.is_none() && Substitute::of(refused) == Substitute::Read {
             *record = match self.read_record().await {
                 Ok(record) => record,
                 Err(refusal) => return Fallback::Refused(refusal),
             };
         }
-        let Some(revision) = record
-            .as_ref()
-            .and_then(|record| record.last_good(newest.status.as_ref()))
-        else {
-            return Fallback::Missing;
+        let found = (record.as_ref())
+            .and_then(|record| Some((record, record.last_good(newest.status.as_ref())?)));
+        refused.stored = found.map_or(Stored::Missing, |(_, revision)| Stored::Found {
+            has_earlier_webhooks: Some(revision.generation) != newest.metadata.generation
+                && revision.spec.webhooks.is_some(),
+            doubt: revision.doubt,
+        });
+        let (record, revision, is_suspended) = match (Substitute::of(refused), found) {
+            (Substitute::Needless, _) => return Fallback::Needless,
+            (Substitute::Read | Substitute::Missing, _) | (_, None) => return Fallback::Missing,
+            (Substitute::Held(None), _) => return Fallback::Refused(refusal.clone()),
+            (Substitute::Held(Some(doubt)), Some((_, revision))) => {
+                return Fallback::Refused(held(newest, revision, doubt));
+            }
+            (Substitute::Webhooks, Some((record, revision))) => (record, revision, false),
+            (Substitute::Revision { is_suspended }, Some((record, revision))) => {
+                (record, revision, is_suspended)
+            }
         };
-        if refusal.is_denial
-            && (Some(revision.generation) == newest.metadata.generation
-                || revision.spec.webhooks.is_none())
-        {
-            return Fallback::Needless;
-        }
-        // Running the revision would end the doubt that holds the declared module.
-        if refusal.reason == REVISION_HELD {
-            return Fallback::Refused(refusal.clone());
-        }
-        if let Some(record) = record.as_ref().filter(|_| !refusal.is_denial)
-            && let Err(held) = check_doubt(newest, record, None)
-        {
-            return Fallback::Refused(held);
-        }
         let mut declared = resource::Configurator::clone(newest);
         let mut spec = revision.spec.clone();
-        spec.suspend |= newest.spec.suspend;
+        spec.suspend |= is_suspended;
+        // Without a canary, the stable module takes the place of the declared one, whose parameters are not meant for it.
+        if let Some(own) = record
+            .parameters()
+            .stable
+            .filter(|_| revision.canary.is_none())
+        {
+            spec.parameters.clone_from(&own);
+        }
         declared.replace_spec(spec);
         declared.metadata.generation = Some(revision.generation);
         // Only the newest generation decides what a deletion does to the sets.
@@ -249,28 +286,43 @@ impl Attempt {
     }
 }
 
-/// Refuses to use a revision that a restore has doubted: beside the `declared` module, or else in its place.
+/// Refuses to run a revision that a restore has doubted beside the declared version.
 fn check_doubt(
     resource: &resource::Configurator,
     record: &Record,
-    declared: Option<&str>,
+    version: &Identity,
 ) -> Result<(), Refusal> {
-    let Some((revision, doubt)) = record
-        .revision
-        .as_ref()
-        .and_then(|revision| Some((revision, revision.doubt?)))
+    let Some((revision, doubt)) =
+        (record.revision.as_ref()).and_then(|revision| Some((revision, revision.doubt?)))
     else {
         return Ok(());
     };
+    let has_own_parameters = version.revision.is_none()
+        || (record.parameters().stable).is_none_or(|own| *own == resource.spec.parameters);
+    let is_rehearsed = revision.canary.is_none()
+        && revision.pending.is_some()
+        && revision.pending == version.revision;
+    let declared = if revision.stable.digest() == version.digest && has_own_parameters {
+        Declared::Stable
+    } else if is_rehearsed
+        || record
+            .rejected
+            .iter()
+            .any(|rejected| version.is_subject_of(rejected))
+    {
+        Declared::Unpromoted
+    } else {
+        Declared::Unknown
+    };
+    match doubt.holds(declared) {
+        true => Err(held(resource, revision, doubt)),
+        false => Ok(()),
+    }
+}
+
+fn held(resource: &resource::Configurator, revision: &Revision, doubt: Doubt) -> Refusal {
     let stable = revision.stable.digest();
-    let is_rejected = record
-        .rejected
-        .iter()
-        .any(|rejected| Some(&*rejected.digest) == declared);
     let cause = match doubt {
-        _ if declared == Some(stable) => return Ok(()),
-        Doubt::Canary | Doubt::Restored if is_rejected => return Ok(()),
-        Doubt::Restored if declared.is_none() => return Ok(()),
         Doubt::Restored => {
             "the restored revision does not know the declared module, which may have run for all objects before the backup"
         }
@@ -285,12 +337,12 @@ fn check_doubt(
         "{cause}; declare a module that can run, without spec.module.rollout, or give all objects the stored one with `configurator rollback {} --to {stable}`",
         resource.key()
     );
-    Err(Refusal::temporary(REVISION_HELD, message))
+    Refusal::temporary(Reason::RevisionHeld, message)
 }
 
 fn unreadable(reason: &str) -> Refusal {
     Refusal::temporary(
-        "CheckFailed",
+        Reason::CheckFailed,
         format!("the last good revision cannot be read; the host retries: {reason}"),
     )
 }

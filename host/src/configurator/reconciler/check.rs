@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::configurator::Configurator;
-use configurator_core::document::Document;
 use configurator_core::partition::Partition;
 use kube::Client;
 
@@ -22,11 +21,10 @@ use crate::parameters::SourcedParameters;
 use crate::records::partitions::{self, Access};
 use crate::resource;
 use crate::rollout::source_code::SourceTexts;
+use crate::rollout::version::merged;
 use crate::sinks::partitions::namespace_uid;
+use crate::telemetry::report::reason::Reason;
 use crate::tenancy::policies::NamespacePolicy;
-
-/// The reason of a refusal that `configurator restore` ends.
-pub(super) const PARTITION_HELD: &str = "PartitionHeld";
 
 /// A Configurator whose policies and ServiceAccount allow fetching its module.
 pub(super) struct CheckedConfigurator {
@@ -48,7 +46,7 @@ pub(super) async fn check(
 ) -> Result<CheckedConfigurator, Refusal> {
     let key = resource.key();
     let mut configurator = declaration::check(resource, flows)
-        .map_err(|error| Refusal::new("Invalid", error.to_string()))?;
+        .map_err(|error| Refusal::new(Reason::Invalid, error.to_string()))?;
     configurator.retry.max_retry_after = host.settings.max_retry_after;
     configurator.retry.recovers = host.settings.recovers;
     if !host.settings.recovers && configurator.deletion.timeout == Duration::MAX {
@@ -66,7 +64,7 @@ pub(super) async fn check(
         let uid = namespace_uid(&host.client, &key.namespace).await;
         let uid = uid.map_err(|error| {
             Refusal::temporary(
-                "NamespaceUnknown",
+                Reason::NamespaceUnknown,
                 format!(
                     "the host cannot read the namespace {} and will retry: {}",
                     key.namespace,
@@ -79,7 +77,7 @@ pub(super) async fn check(
                 "the namespace {} has just been recreated; the host retries",
                 key.namespace
             );
-            return Err(Refusal::denied("NamespaceUnknown", message));
+            return Err(Refusal::denied(Reason::NamespaceUnknown, message));
         }
         if !partitions::used_by(&configurator).is_empty() {
             check_partition(host, &key.namespace, &uid).await?;
@@ -91,8 +89,7 @@ pub(super) async fn check(
     let sourced = SourcedParameters::read(&client, &policy.ceiling, sources).await?;
     if !sources.is_empty() {
         configurator.secrets = sourced.secrets();
-        configurator.parameters = Document::of(&sourced.merged_under(&resource.spec.parameters))
-            .map_err(|error| Refusal::new("Invalid", format!("spec.parametersFrom: {error}")))?;
+        configurator.parameters = merged(&sourced.values(), &resource.spec.parameters)?;
     }
     check_memory(&configurator, host.handlers.guest.memory().limit())?;
     Ok(CheckedConfigurator {
@@ -114,11 +111,11 @@ async fn check_restored(
     match gate.cluster_access(resource, configurator).await {
         Ok(Access::Open) => Ok(()),
         Ok(Access::Held) => Err(Refusal::denied(
-            PARTITION_HELD,
+            Reason::PartitionHeld,
             partitions::cluster::HELD_MESSAGE.to_owned(),
         )),
         Err(fault) => Err(Refusal::temporary(
-            "CheckFailed",
+            Reason::CheckFailed,
             format!(
                 "cannot check whether the restore has ended; the host retries: {}",
                 fault.message
@@ -132,11 +129,11 @@ async fn check_partition(host: &HostContext, namespace: &str, uid: &str) -> Resu
     match host.stores.partitions.access(namespace, uid).await {
         Ok(Access::Open) => Ok(()),
         Ok(Access::Held) => Err(Refusal::denied(
-            PARTITION_HELD,
+            Reason::PartitionHeld,
             partitions::held_message(namespace),
         )),
         Err(fault) => Err(Refusal::temporary(
-            "NamespaceUnknown",
+            Reason::NamespaceUnknown,
             format!(
                 "the host cannot tell whether the namespace {namespace} was restored, and will retry: {}",
                 fault.message

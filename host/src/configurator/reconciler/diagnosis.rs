@@ -17,6 +17,7 @@ use crate::host_context::HostContext;
 use crate::modules::SourceError;
 use crate::resource::Configurator;
 use crate::tasks::in_background;
+use crate::telemetry::report::reason::Reason;
 use crate::tenancy::permissions::{PermissionVerdict, review_refused};
 use crate::watching::mailbox::take_output;
 use crate::webhooks::{Webhooks, scale};
@@ -139,10 +140,8 @@ impl Reconciler {
         let flows = self.shared_flows();
         let diagnosis = &mut self.inputs.diagnosis;
         if !refusal.is_denial
-            || !matches!(
-                refusal.reason,
-                "ServiceAccountForbidden" | "CannotImpersonate"
-            )
+            || !(refusal.is(Reason::ServiceAccountForbidden)
+                || refusal.is(Reason::CannotImpersonate))
         {
             (diagnosis.review, diagnosis.verdict) = (None, None);
         } else if diagnosis.review.is_none() {

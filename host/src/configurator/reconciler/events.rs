@@ -64,8 +64,10 @@ pub(super) enum ReconcilerEvent {
     StatusDue,
     /// The next poll of the module's source is due.
     SourceDue,
-    /// A decision about the canary is due.
-    CanaryDecisionDue,
+    /// A decision about the rollout is due.
+    RolloutDue,
+    /// Plans of the rollout have ended.
+    Planned(Box<super::rollout::Planned>),
     /// The source has responded to a poll.
     Version(Result<Option<String>, SourceError>),
     /// The host has fetched and checked a module.
@@ -131,6 +133,7 @@ impl Reconciler {
             version = self.source.next() => ReconcilerEvent::Version(version),
             result = self.loads.next() => ReconcilerEvent::Loaded(Box::new(result)),
             outcome = self.last_good.next() => ReconcilerEvent::RevisionStored(Box::new(outcome)),
+            planned = self.rollouts.next() => ReconcilerEvent::Planned(Box::new(planned)),
             () = due => return Ok(None),
             () = failures => ReconcilerEvent::Diagnosis,
         };
@@ -146,10 +149,7 @@ impl Reconciler {
             (self.inputs.webhook_failure_end, ReconcilerEvent::StatusDue),
             (self.last_good.next_deadline(), ReconcilerEvent::StatusDue),
             (self.source.next_deadline(), ReconcilerEvent::SourceDue),
-            (
-                self.canary.next_deadline(),
-                ReconcilerEvent::CanaryDecisionDue,
-            ),
+            (self.rollouts.next_deadline(), ReconcilerEvent::RolloutDue),
             (
                 self.terminating.next_deadline(),
                 ReconcilerEvent::NamespacesDue,
@@ -276,7 +276,8 @@ impl Reconciler {
             }
             ReconcilerEvent::StatusDue => self.write_status().await,
             ReconcilerEvent::SourceDue => self.poll_source(),
-            ReconcilerEvent::CanaryDecisionDue => self.decide_canary(),
+            ReconcilerEvent::RolloutDue => self.advance_rollout(),
+            ReconcilerEvent::Planned(planned) => self.on_planned(*planned),
             ReconcilerEvent::Version(version) => self.on_version(version),
             ReconcilerEvent::Loaded(result) => {
                 let was_running = self.worker.is_some();

@@ -217,7 +217,7 @@ impl Reconciler {
         self.inputs.follow_parameters(None);
         if let Some(worker) = self.worker.take() {
             worker.stop().await;
-            self.end_canary(self.observed.rolled_back.clone());
+            self.end_rollout(self.observed.rolled_back.clone());
             self.permissions.stop();
             self.observed.running = None;
             self.observed.lacks_access = false;

@@ -8,6 +8,7 @@ use configurator_guest::module::Module;
 
 use crate::configurator::status::Refusal;
 use crate::declaration;
+use crate::telemetry::report::reason::Reason;
 
 /// Checks that the module has the handlers that the Configurator names. Also checks that the Configurator and the policies allow their
 /// declared capabilities. `key` is the module's key in `spec.modules`.
@@ -26,7 +27,7 @@ pub(super) fn check_handlers(
                 "{location} names the handler {handler:?}, which the module lacks; it has: {}",
                 module.handler_names()
             );
-            return Err(Refusal::new("HandlerMissing", message));
+            return Err(Refusal::new(Reason::HandlerMissing, message));
         };
         let fits = match found.accepts {
             Accepts::Either => true,
@@ -40,7 +41,7 @@ pub(super) fn check_handlers(
                 _ => "one object: remove spec.chain.batch",
             };
             let message = format!("the handler {handler:?} of {location} takes {accepted}");
-            return Err(Refusal::new("HandlerMismatch", message));
+            return Err(Refusal::new(Reason::HandlerMismatch, message));
         }
         check_capabilities(configurator, ceiling, found, &location)?;
     }
@@ -67,7 +68,7 @@ fn check_capabilities(
         let message = format!(
             "the handler {name:?} of {location} declares capabilities that do not have the form of spec.capabilities: {error}"
         );
-        Refusal::new("ModuleInvalid", message)
+        Refusal::new(Reason::ModuleInvalid, message)
     })?;
     let namespace = &configurator.key.namespace;
     if !namespace.is_empty() {
@@ -84,7 +85,7 @@ fn check_capabilities(
         let message = format!(
             "the handler {name:?} of {location} asks for {rule}, which {origin} does not allow"
         );
-        Refusal::new("CapabilityMissing", message)
+        Refusal::new(Reason::CapabilityMissing, message)
     };
     if let Some(rule) = configurator.capabilities.first_missing(&requested) {
         return Err(missing(rule, "spec.capabilities"));

@@ -14,7 +14,7 @@ use crate::declaration::{self, FlowSet};
 use crate::host_context::HostContext;
 use crate::parameters::ParameterSources;
 use crate::resource;
-use crate::rollout::canary::ROLLBACK_ANNOTATION;
+use crate::rollout::canary::{ROLLBACK_ANNOTATION, ROLLBACK_REVISION_ANNOTATION};
 use crate::tasks::if_some;
 use crate::watching::mailbox::take_output;
 use crate::webhooks::registration::Registration;
@@ -32,8 +32,8 @@ pub(super) struct Inputs {
     pub(super) webhook_failure_end: Option<Timestamp>,
     pub(super) diagnosis: Diagnosis,
     last_retry_request: Option<String>,
-    /// The digest of the last requested rollback.
-    requested_rollback: Option<String>,
+    /// The digest and the revision of the last requested rollback.
+    requested_rollback: Option<(String, Option<String>)>,
 }
 
 impl Inputs {
@@ -116,12 +116,15 @@ impl Reconciler {
         if let Some(worker) = &self.worker {
             worker.retry_on_request(self.host.clock.now());
         }
+        self.repeat_rehearsal();
     }
 
     /// Returns whether a user has just requested a rollback, which applies to all objects at once. The requested module may already be
     /// pinned and running as the canary.
     pub(super) fn take_rollback_request(&mut self, resource: &resource::Configurator) -> bool {
-        let requested = resource.annotations().get(ROLLBACK_ANNOTATION).cloned();
+        let annotation = |name| resource.annotations().get(name).cloned();
+        let requested = annotation(ROLLBACK_ANNOTATION)
+            .map(|digest| (digest, annotation(ROLLBACK_REVISION_ANNOTATION)));
         let is_new = requested.is_some() && requested != self.inputs.requested_rollback;
         self.inputs.requested_rollback = requested;
         is_new && resource.metadata.deletion_timestamp.is_none()

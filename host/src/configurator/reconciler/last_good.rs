@@ -18,7 +18,9 @@ use crate::declaration::{FlowSet, Flows, format_bytes};
 use crate::host_context::HostContext;
 use crate::resource::{Configurator, RolledBackStatus};
 use crate::rollout::last_good::modules::KeptModules;
+use crate::rollout::last_good::parameters::OwnParameters;
 use crate::rollout::last_good::{KeptModule, Record, Revision, add_rejected};
+use crate::rollout::version::revision_of;
 use crate::shards::{Permit, Shards};
 use crate::tasks::in_background;
 use crate::watching::mailbox::take_output;
@@ -40,6 +42,8 @@ pub(super) struct LastGood {
     known: Vec<KeptModule>,
     /// The digest of the canary, as of the last time that a worker ran.
     canary: Option<String>,
+    /// The revision that the hosts rehearse or roll out, as of the same time.
+    pending: Option<String>,
     /// Whether this host has had a worker. One that only serves the webhooks of a revision ends no doubt about it.
     has_run: bool,
     pub(super) rejected: Vec<RolledBackStatus>,
@@ -75,6 +79,9 @@ struct Update {
     has_run: bool,
     canary: Option<KeptModule>,
     rejected: Vec<RolledBackStatus>,
+    parameters: OwnParameters,
+    /// The revision that the hosts rehearse or roll out.
+    pending: Option<String>,
 }
 
 impl LastGood {
@@ -153,7 +160,7 @@ impl Reconciler {
         }
         let own = &mut self.last_good;
         own.is_stored_last = record.revision.as_ref().map(|_| is_last);
-        if let Some(revision) = record.revision {
+        if let Some(revision) = record.revision.clone() {
             if self.observed.stable.is_none() {
                 self.observed.stable = Some(revision.stable.digest().to_owned());
                 self.observed.previous = revision
@@ -163,6 +170,7 @@ impl Reconciler {
             }
             if self.worker.is_none() {
                 own.canary = revision.canary_digest().map(str::to_owned);
+                own.pending.clone_from(&revision.pending);
             }
             for module in [revision.stable]
                 .into_iter()
@@ -174,25 +182,37 @@ impl Reconciler {
                 }
             }
         }
-        add_rejected(&mut own.rejected, record.rejected);
+        add_rejected(&mut own.rejected, record.rejected.clone());
+        self.learn_parameters(&record, resource.status.as_ref());
     }
 
     fn wanted_update(&mut self) -> Option<Update> {
         let (own, observed) = (&mut self.last_good, &self.observed);
         if self.worker.is_some() {
             own.has_run = true;
-            let running = self.canary.running.as_ref();
+            let running = self.rollouts.canary();
             own.canary = running.map(|canary| canary.candidate.digest().to_string());
+            let candidate = self.rollouts.candidate.as_ref();
+            own.pending = candidate.and_then(|candidate| candidate.identity.revision.clone());
         }
-        let needed = [&observed.stable, &observed.previous, &own.canary];
+        let candidate =
+            (self.rollouts.candidate.as_ref()).map(|candidate| candidate.identity.digest.clone());
+        let needed = [
+            &observed.stable,
+            &observed.previous,
+            &own.canary,
+            &candidate,
+        ];
         own.known.retain(|module| {
             needed
                 .iter()
                 .any(|digest| digest.as_deref() == Some(module.digest()))
         });
         add_rejected(&mut own.rejected, observed.rolled_back.clone());
-        own.rejected
-            .retain(|rejected| Some(&rejected.digest) != observed.stable.as_ref());
+        let parameters = self.rollouts.own.clone();
+        if let Some(stable) = &observed.stable {
+            forget_rejection(&mut own.rejected, stable, &parameters);
+        }
         let running = own
             .loaded
             .clone()
@@ -217,6 +237,8 @@ impl Reconciler {
                 .and_then(|digest| own.find(digest))
                 .cloned(),
             rejected: own.rejected.clone(),
+            parameters,
+            pending: own.pending.clone(),
         })
     }
 
@@ -284,6 +306,14 @@ impl Reconciler {
     }
 }
 
+/// Forgets the rollback of a version that has become the stable one.
+fn forget_rejection(all: &mut Vec<RolledBackStatus>, stable: &str, parameters: &OwnParameters) {
+    let name = || Some(revision_of(stable, parameters.stable.as_ref()?));
+    all.retain(|rejected| {
+        rejected.digest != stable || rejected.revision.is_some() && rejected.revision != name()
+    });
+}
+
 impl Update {
     /// Writes what the store lacks. Drops `recorded` once the record is current.
     async fn write(
@@ -316,9 +346,22 @@ impl Update {
         }
         let mut exported = None;
         if let Some((loaded, stable, previous)) = self.running {
-            record
-                .rejected
-                .retain(|rejected| rejected.digest != stable.digest());
+            forget_rejection(&mut record.rejected, stable.digest(), &self.parameters);
+            let mut parameters = self.parameters;
+            if let Some(previous) = previous.as_ref().filter(|_| parameters.previous.is_none()) {
+                // This host has not read the record, because it did not need it.
+                parameters.previous = match (earlier.revision.as_ref())
+                    .and_then(|revision| revision.previous.as_ref())
+                {
+                    Some(same)
+                        if same.digest() == previous.digest()
+                            && previous.digest() == stable.digest() =>
+                    {
+                        earlier.parameters().previous
+                    }
+                    _ => earlier.parameters_of((previous.digest(), None), resource.status.as_ref()),
+                };
+            }
             let mut revision = Revision {
                 generation: loaded.declared.metadata.generation.unwrap_or_default(),
                 spec: loaded.declared.spec.clone(),
@@ -332,6 +375,8 @@ impl Update {
                     .and_then(|revision| revision.doubt)
                     .filter(|_| !self.has_run),
                 previous,
+                parameters: None,
+                pending: self.pending,
             };
             exported = Some(
                 kept.describe(&mut revision, &earlier, &policy.modules)
@@ -342,6 +387,7 @@ impl Update {
                 .creation_timestamp()
                 .map_or(0, |time| time.0.as_second());
             record.revision = Some(revision);
+            record.set_parameters(&parameters);
         }
         if record != earlier && (record.revision.is_some() || earlier.revision.is_some()) {
             kept.records.write(&record, &fences).await?;

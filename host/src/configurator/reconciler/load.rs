@@ -26,13 +26,14 @@ use crate::host_context::HostContext;
 use crate::machine::state_schema;
 use crate::modules::ModulePolicies;
 use crate::objects;
-use crate::parameters::ParameterSources;
+use crate::parameters::{ParameterSources, SourcedParameters};
 use crate::recording::Recorder;
 use crate::resource;
 use crate::rollout::canary;
 use crate::rollout::last_good::Revision;
 use crate::rollout::pinned_modules::PinnedModules;
 use crate::telemetry::observer::Notice;
+use crate::telemetry::report::reason::Reason;
 use crate::tenancy::namespaces::SelectedNamespaces;
 use crate::worker::related::RelatedWatch;
 
@@ -57,6 +58,8 @@ pub(super) struct LoadedConfigurator {
     pub(super) related: Vec<RelatedWatch>,
     /// The namespaces that `spec.watch.namespaceSelector` selects. `None` means all namespaces.
     pub(super) namespaces: Option<SelectedNamespaces>,
+    /// The values from `spec.parametersFrom`.
+    pub(super) sourced: serde_json::Map<String, serde_json::Value>,
     /// Watches the sources in `spec.parametersFrom`, if there are any.
     pub(super) parameters: Option<ParameterSources>,
 }
@@ -138,8 +141,8 @@ pub(super) async fn load(
     let stable_digest = earlier
         .stable
         .filter(|digest| *digest != module.digest().to_string());
-    let stable = match (canary::policy(resource), stable_digest) {
-        (Some(_), Some(stable_digest)) => {
+    let stable = match (canary::is_gradual(resource), stable_digest) {
+        (true, Some(stable_digest)) => {
             let loaded = PinnedModules::new(host, resource, recorder)
                 .load(stable_digest)
                 .await;
@@ -171,6 +174,10 @@ pub(super) async fn load(
         .filter_map(|module| texts.module(module.spec.source.as_ref()?).ok());
     Ok(LoadedConfigurator {
         texts: declared_texts.filter(is_loaded).collect(),
+        sourced: parameters
+            .as_ref()
+            .map(SourcedParameters::values)
+            .unwrap_or_default(),
         hidden: match earlier.revision {
             Some(_) => None,
             None => super::pin::hidden_module(host, &policy, declared, &texts, &module).await,
@@ -229,7 +236,7 @@ pub(super) async fn discover(
                         objects::describe_error(&error)
                     )
                 };
-                Refusal::temporary("WatchedKindMissing", message)
+                Refusal::temporary(Reason::WatchedKindMissing, message)
             })?;
     let watched = WatchedResource::of(&resource, &capabilities);
     Ok((resource, watched))
@@ -274,7 +281,7 @@ pub(super) fn check_related(
     })
     .map_err(|fault| {
         let message = format!("spec.watch.related[{index}]: {}", fault.message);
-        Refusal::denied("WatchNotAllowed", message)
+        Refusal::denied(Reason::WatchNotAllowed, message)
     })
 }
 
@@ -292,7 +299,7 @@ pub(super) async fn select_namespaces(
             "spec.watch.namespaceSelector: {} are cluster-scoped; remove the selector",
             watched.plural
         );
-        return Err(Refusal::new("Invalid", message));
+        return Err(Refusal::new(Reason::Invalid, message));
     }
     let selected = host
         .tenancy
@@ -300,7 +307,7 @@ pub(super) async fn select_namespaces(
         .selected(host.client.clone(), selector)
         .await;
     let unknown = "spec.watch.namespaceSelector cannot be evaluated until the namespaces are listed; the host retries";
-    let unknown = || Refusal::temporary("NamespaceUnknown", unknown.to_owned());
+    let unknown = || Refusal::temporary(Reason::NamespaceUnknown, unknown.to_owned());
     selected.ok_or_else(unknown).map(Some)
 }
 
@@ -316,7 +323,7 @@ pub(super) fn check_watch(
             "spec.watch: objects of the kind {} have no namespace, and a Configurator watches only its namespace: use a ClusterConfigurator",
             watch.kind
         );
-        return Err(Refusal::new("WatchNotAllowed", message));
+        return Err(Refusal::new(Reason::WatchNotAllowed, message));
     }
     if !watched.is_namespaced && !watch.is_of_namespaces() && configurator.capabilities.has_scope()
     {
@@ -324,7 +331,7 @@ pub(super) fn check_watch(
             "spec.watch: objects of the kind {} have no namespace, so no rule can hold in theirs; list `namespaces` in each rule",
             watch.kind
         );
-        return Err(Refusal::new("Invalid", message));
+        return Err(Refusal::new(Reason::Invalid, message));
     }
     let mut endpoints = configurator.capabilities.endpoints.iter();
     if !watched.is_namespaced
@@ -334,7 +341,7 @@ pub(super) fn check_watch(
             "spec.endpoints[{index}].fromObject: objects of the kind {} have no namespace for a Secret; name a fixed Secret in the endpoint",
             watch.kind
         );
-        return Err(Refusal::new("Invalid", message));
+        return Err(Refusal::new(Reason::Invalid, message));
     }
     let namespaces = match watched.is_namespaced {
         true => &watch.namespaces[..],
@@ -344,7 +351,10 @@ pub(super) fn check_watch(
         .check(|rules| rules.check_watch(&watch.group, &watched.plural, namespaces))
         .map_err(|fault| Refusal {
             is_denial: true,
-            ..Refusal::new("WatchNotAllowed", format!("spec.watch: {}", fault.message))
+            ..Refusal::new(
+                Reason::WatchNotAllowed,
+                format!("spec.watch: {}", fault.message),
+            )
         })
 }
 
@@ -363,7 +373,7 @@ pub(super) async fn check_state(
     let kind = &resource.kind;
     let refusal = |reason: String| {
         Refusal::temporary(
-            "StateNotKept",
+            Reason::StateNotKept,
             format!(
                 "the kind {kind} cannot keep the states of its objects in their status: {reason}"
             ),
@@ -406,7 +416,7 @@ pub(super) fn predecessor_missing(
     let message = format!(
         "the module {candidate} {state}, but there is no module for the other objects: {reason}. Make it available again, or choose a module for all objects: `configurator rollback {name} --to DIGEST`"
     );
-    Refusal::temporary("PredecessorMissing", message)
+    Refusal::temporary(Reason::PredecessorMissing, message)
 }
 
 /// Checks that one call of the Configurator fits into `memory`, the host's total memory for module instances, in bytes.
@@ -420,5 +430,5 @@ pub fn check_memory(configurator: &Configurator, memory: u64) -> Result<(), Refu
         format_bytes(requested),
         format_bytes(memory)
     );
-    Err(Refusal::new("MemoryLimitTooHigh", message))
+    Err(Refusal::new(Reason::MemoryLimitTooHigh, message))
 }

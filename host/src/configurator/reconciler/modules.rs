@@ -27,6 +27,7 @@ use crate::rollout::last_good::{KeptModule, Revision};
 use crate::rollout::pinned_modules::PinnedModules;
 use crate::rollout::source_code::SourceTexts;
 use crate::rollout::source_code::history::SourceHistory;
+use crate::telemetry::report::reason::Reason;
 use crate::tenancy::policies::NamespacePolicy;
 
 /// Loads modules on behalf of one Configurator.
@@ -229,9 +230,9 @@ impl ModuleLoader<'_> {
         let module = loaded.map_err(|error| match error {
             // The interpreter may arrive later, or compile at the next attempt.
             LoadError::Host { .. } if is_interpreted => {
-                Refusal::temporary("ModuleNotFound", error.to_string())
+                Refusal::temporary(Reason::ModuleNotFound, error.to_string())
             }
-            _ => Refusal::new("ModuleInvalid", error.to_string()),
+            _ => Refusal::new(Reason::ModuleInvalid, error.to_string()),
         })?;
         check_handlers(
             self.configurator,
@@ -266,7 +267,7 @@ fn check_digest(declared: DeclaredModule<'_>, digest: &Digest) -> Result<(), Ref
                 "{}.digest is {pinned}, but the module has {digest}; {remedy}",
                 declared.path()
             );
-            Err(Refusal::temporary("DigestMismatch", message))
+            Err(Refusal::temporary(Reason::DigestMismatch, message))
         }
         _ => Ok(()),
     }
@@ -282,9 +283,9 @@ fn fetch_refusal(declared: DeclaredModule<'_>, error: &SourceError) -> Refusal {
     };
     match error {
         SourceError::Policy(error) if *error.owner() != PolicyOwner::Host => {
-            Refusal::denied("PolicyDenied", message)
+            Refusal::denied(Reason::PolicyDenied, message)
         }
-        _ => Refusal::temporary("ModuleNotFound", message),
+        _ => Refusal::temporary(Reason::ModuleNotFound, message),
     }
 }
 

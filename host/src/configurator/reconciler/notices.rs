@@ -3,10 +3,24 @@
 use kube::ResourceExt as _;
 
 use super::Reconciler;
+use crate::resource::{RolloutStatus, StageStatus};
 use crate::telemetry::events::{HostEvent, Subject};
 use crate::telemetry::observer::Notice;
+use crate::telemetry::report::reason::Reason;
 
 impl Reconciler {
+    /// Publishes an Event for a stage that needs a person.
+    pub(super) fn announce_stage(&self, rollout: &RolloutStatus) {
+        let reason = match rollout.stage {
+            StageStatus::Held => Reason::RolloutHeld,
+            StageStatus::Halted => Reason::RolloutHalted,
+            StageStatus::Rehearsing | StageStatus::Canary | StageStatus::Promoted => return,
+        };
+        let resource = self.desired.borrow().clone();
+        tracing::warn!(configurator = %resource.key(), "{}", rollout.message);
+        self.publish_warning(&resource, reason.name(), rollout.message.clone());
+    }
+
     /// Sends a notice to the observer. The steps of a rollout also get a log line and an Event.
     pub(super) fn announce(&self, notice: &Notice) {
         let resource = self.desired.borrow().clone();

@@ -3,26 +3,29 @@
 use std::borrow::Cow;
 
 use configurator_guest::module::Module;
-use kube::ResourceExt as _;
 
 use super::Reconciler;
 use super::load::LoadedConfigurator;
 use crate::configurator::status::PINNED;
 use crate::host_context::HostContext;
 use crate::resource::{Configurator, ConfiguratorSpec, kind_of};
-use crate::rollout::canary::ROLLBACK_ANNOTATION;
+use crate::rollout::canary::is_rollback;
 use crate::rollout::source_code::SourceTexts;
 use crate::tenancy::policies::NamespacePolicy;
 
 /// Returns the spec without the pin of `configurator rollback`. Its sources have the releases that the user declares.
 pub(super) fn unpinned(resource: &Configurator) -> Cow<'_, ConfiguratorSpec> {
     let mut spec = Cow::Borrowed(&resource.spec);
-    if spec.module.digest.is_some()
-        && spec.module.digest.as_ref() == resource.annotations().get(ROLLBACK_ANNOTATION)
-    {
+    if is_rollback(resource) {
         spec.to_mut().module.digest = None;
     }
     spec
+}
+
+/// Returns whether a pin has loaded an earlier version, which keeps its parameters. With a rehearsal, that can have the declared module.
+pub(super) fn is_earlier(resource: &Configurator, loaded: &LoadedConfigurator) -> bool {
+    let is_rehearsed = resource.spec.module.rollout.rehearse.is_some();
+    !loaded.is_stored && (loaded.hidden.is_some() || is_rehearsed && is_rollback(resource))
 }
 
 /// Describes the declared module, if a pin makes the host load another one. The digest in a user's own manifest declares a built module.

@@ -4,6 +4,7 @@ use configurator_core::configurator::Configurator;
 
 use crate::configurator::status::Refusal;
 use crate::resource;
+use crate::telemetry::report::reason::Reason;
 use crate::tenancy::policies::NamespacePolicy;
 
 /// Checks the Configurator against the policies for its namespace, and sets its ServiceAccount and its weight.
@@ -12,13 +13,13 @@ pub(super) fn check_policy(
     configurator: &mut Configurator,
     resource: &resource::Configurator,
 ) -> Result<(), Refusal> {
-    let denied = |message: String| Refusal::denied("PolicyDenied", message);
+    let denied = |message: String| Refusal::denied(Reason::PolicyDenied, message);
     if let Some(reason) = &policy.denied {
         return Err(denied(reason.clone()));
     }
     configurator.service_account = policy
         .account_of(resource)
-        .map_err(|error| Refusal::new("Invalid", error.to_string()))?;
+        .map_err(|error| Refusal::new(Reason::Invalid, error.to_string()))?;
     if let Some(account) = &configurator.service_account
         && let Some(name) = policy.forbids_account(&account.name)
     {

@@ -8,10 +8,9 @@ use crate::configurator::status::Refusal;
 use crate::host_context::HostContext;
 use crate::objects;
 use crate::resource;
+use crate::telemetry::report::reason::Reason;
 use crate::tenancy::policies::NamespacePolicy;
 
-/// The refusal reason for an exhausted quota.
-pub(super) const QUOTA_EXCEEDED: &str = "QuotaExceeded";
 /// The page size for counting objects.
 const PAGE_SIZE: u32 = 500;
 
@@ -28,7 +27,7 @@ pub(super) async fn check_configurators(
     match policy.exceeds_configurators(&host.tenancy.quota_usage, resource) {
         false => Ok(()),
         true => Err(Refusal::denied(
-            QUOTA_EXCEEDED,
+            Reason::QuotaExceeded,
             format!(
                 "the quota of Configurators in the namespace is {quota}, and older Configurators have used it up: delete one of them, or ask an administrator of the cluster for a higher quota"
             ),
@@ -64,7 +63,7 @@ pub(super) async fn check_objects(
     loop {
         let page = api.list_metadata(&params).await.map_err(|error| {
             Refusal::temporary(
-                "WatchFailed",
+                Reason::WatchFailed,
                 format!(
                     "the objects cannot be listed; the host retries: {}",
                     objects::describe_error(&error)
@@ -77,7 +76,7 @@ pub(super) async fn check_objects(
             usage.set_objects(&key, &resource.metadata, objects);
             let quota = policy.quotas.objects.unwrap_or_default();
             return Err(Refusal::denied(
-                QUOTA_EXCEEDED,
+                Reason::QuotaExceeded,
                 format!(
                     "the quota of watched objects in the namespace is {quota}. Older Configurators leave room for {remaining}, and \
                      spec.watch selects more objects than that; select fewer objects, or ask a cluster administrator for a higher quota"

@@ -5,16 +5,16 @@ use std::time::Duration;
 
 use configurator_core::backoff::jittered;
 use configurator_core::restore::RESTORE_LABEL;
+use configurator_core::rollout::choice::{Start, Worker};
 use configurator_core::time::Timestamp;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use kube::ResourceExt as _;
 
 use super::Reconciler;
-use super::attempt::{Attempt, Fallback, LoadResult, REVISION_HELD, StoredGeneration};
-use super::check::PARTITION_HELD;
+use super::attempt::{Attempt, Fallback, LoadResult, StoredGeneration};
+use super::choose::Choice;
 use super::load::LoadedConfigurator;
-use super::quotas::QUOTA_EXCEEDED;
 use super::release::has_own_finalizer;
 use crate::configurator::status::{Refusal, durability};
 use crate::declaration::FlowSet;
@@ -22,6 +22,7 @@ use crate::resource::{self, ModeStatus};
 use crate::tasks::in_background;
 use crate::telemetry::observer::Notice;
 use crate::telemetry::report::ReconcilerReport;
+use crate::telemetry::report::reason::Reason;
 use crate::watching::mailbox::take_output;
 
 /// The longest delay before the next check for a missing module or kind.
@@ -81,6 +82,11 @@ impl Loads {
 impl Reconciler {
     /// Starts to fetch and check the module while the worker keeps running. Replaces any load in progress.
     pub(super) fn load(&mut self, resource: &Arc<resource::Configurator>) {
+        self.attempt(resource, None);
+    }
+
+    /// Works like [`load`](Self::load). With a `refusal`, the attempt only finds what runs instead.
+    fn attempt(&mut self, resource: &Arc<resource::Configurator>, refusal: Option<Refusal>) {
         self.source.cancel();
         self.loads.generation = resource.metadata.generation;
         self.admission.refresh(&self.host, resource);
@@ -97,8 +103,13 @@ impl Reconciler {
             series: self.series.clone(),
             last_digest: self.observed.stable.clone(),
             in_use: in_use.chain(self.last_good.additional_digests()).collect(),
-            has_worker: self.worker.is_some(),
-            is_suspended: self.observed.is_suspended,
+            last_revision: self.observed.revision.clone(),
+            refusal,
+            worker: match self.worker {
+                None => Worker::Stopped,
+                Some(_) if self.observed.is_suspended => Worker::Suspended,
+                Some(_) => Worker::Running,
+            },
             has_webhooks: self.webhooks.is_some(),
         };
         self.loads.current = Some(in_background(attempt.run().boxed()));
@@ -136,8 +147,18 @@ impl Reconciler {
             .any(|module| module.spec.source.is_some());
         self.on_fetched(version);
         self.inputs.edited = edited.map(in_background);
-        match loaded.and_then(|loaded| self.attach_stable_module(&resource, loaded)) {
-            Ok(mut loaded) => {
+        let mut chosen = loaded.and_then(|loaded| self.choose(&resource, loaded));
+        if let Ok((_, choice)) = &chosen
+            && let Some(refusal) = choice.refusal(&resource)
+        {
+            // A host that never restarted would keep running the earlier generation.
+            if choice.start == Start::Unrehearsed && self.worker.is_none() {
+                return self.attempt(&resource, Some(refusal));
+            }
+            chosen = Err(refusal);
+        }
+        match chosen {
+            Ok((mut loaded, choice)) => {
                 self.loads.failures = 0;
                 self.observed.refusal = None;
                 // The version of a stored copy is unknown, so the host fetches the module again as soon as the source responds.
@@ -146,8 +167,8 @@ impl Reconciler {
                 }
                 self.report_source_error(loaded.fallback_reason.clone());
                 self.report_pin(&resource, &loaded);
-                self.adopt(&resource, &flows, &mut loaded);
-                self.roll_out(&resource, loaded).await;
+                self.adopt(&resource, &flows, &mut loaded, &choice);
+                self.roll_out(&resource, loaded, choice).await;
                 self.share_cache_with_webhooks();
             }
             Err(refusal) => {
@@ -160,7 +181,7 @@ impl Reconciler {
                         })
                 );
                 let refusal = Box::pin(self.fall_back(fallback, refusal)).await;
-                if matches!(refusal.reason, PARTITION_HELD | REVISION_HELD) {
+                if refusal.is(Reason::PartitionHeld) || refusal.is(Reason::RevisionHeld) {
                     Box::pin(self.guard_restored(&resource)).await;
                 }
                 // `configurator restore` may bring a last good revision.
@@ -190,11 +211,12 @@ impl Reconciler {
         declared: &Arc<resource::Configurator>,
         flows: &FlowSet,
         loaded: &mut LoadedConfigurator,
+        choice: &Choice,
     ) {
         self.diagnose_loaded(declared, loaded);
         self.inputs.follow_parameters(loaded.parameters.take());
         self.follow_grants(declared, loaded);
-        self.serve_webhooks(declared, loaded);
+        self.serve_webhooks(declared, loaded, choice.stable.as_ref());
         self.last_good.on_loaded(declared, flows, loaded);
     }
 
@@ -207,20 +229,27 @@ impl Reconciler {
                     flows,
                     loaded,
                 } = *stored;
-                let mut loaded = match self.attach_stable_module(&declared, loaded) {
-                    Ok(loaded) => loaded,
+                let chosen =
+                    self.choose(&declared, loaded).and_then(|(loaded, choice)| {
+                        match choice.refusal(&declared) {
+                            Some(own) => Err(own),
+                            None => Ok((loaded, choice)),
+                        }
+                    });
+                let (mut loaded, choice) = match chosen {
+                    Ok(chosen) => chosen,
                     Err(own) => {
                         return Box::pin(self.fall_back(Fallback::Refused(own), refusal)).await;
                     }
                 };
-                self.adopt(&declared, &flows, &mut loaded);
+                self.adopt(&declared, &flows, &mut loaded, &choice);
                 // A denial stops all runs, but not the webhooks of an earlier generation.
                 if !refusal.is_denial {
-                    if loaded.stable.is_some() {
-                        self.roll_out(&declared, loaded).await;
+                    if choice.stable.is_some() {
+                        self.roll_out(&declared, loaded, choice).await;
                     } else {
-                        self.end_canary(self.observed.rolled_back.clone());
-                        self.replace(&declared, loaded).await;
+                        self.end_rollout(self.observed.rolled_back.clone());
+                        self.replace(&declared, loaded, choice.loaded).await;
                     }
                     self.share_cache_with_webhooks();
                 }
@@ -256,7 +285,7 @@ impl Reconciler {
         if refusal.is_denial {
             self.stop_running().await;
         }
-        if refusal.is_denial && refusal.reason != QUOTA_EXCEEDED {
+        if refusal.is_denial && !refusal.is(Reason::QuotaExceeded) {
             let usage = &self.host.tenancy.quota_usage;
             usage.set_objects(&resource.key(), &resource.metadata, 0);
         }
@@ -300,8 +329,8 @@ impl Reconciler {
 
 /// Returns the delay before the next load after consecutive refusals. Refusals of the module back off up to the interval of its source.
 fn recheck_delay(reason: &str, failures: u32, interval: Duration) -> Duration {
-    let limit = match reason {
-        "ModuleNotFound" | "DigestMismatch" | "PolicyDenied" => {
+    let limit = match Reason::parse(reason) {
+        Some(Reason::ModuleNotFound | Reason::DigestMismatch | Reason::PolicyDenied) => {
             interval.clamp(MAX_RECHECK_DELAY, MAX_PULL_DELAY)
         }
         _ => MAX_RECHECK_DELAY,
@@ -323,6 +352,6 @@ mod tests {
         assert_eq!(delays("ModuleNotFound", 1), [2, 15, 15]);
         assert_eq!(delays("ModuleNotFound", 60), [2, 32, 60]);
         assert_eq!(delays("ModuleNotFound", 3600), [2, 32, 300]);
-        assert_eq!(delays(QUOTA_EXCEEDED, 3600), [2, 15, 15]);
+        assert_eq!(delays("QuotaExceeded", 3600), [2, 15, 15]);
     }
 }

@@ -12,6 +12,7 @@ use crate::host_context::HostContext;
 use crate::objects;
 use crate::resource;
 use crate::resource::object_set::ObjectSet;
+use crate::telemetry::report::reason::Reason;
 
 /// Returns one of the sets of a Configurator, or `None` if it has no sets.
 pub(super) async fn remaining_set(
@@ -48,7 +49,7 @@ pub(super) async fn check_sets(
     let found = found.map_err(|error| {
         let error = objects::describe_error(&error);
         Refusal::temporary(
-            "SetsUnknown",
+            Reason::SetsUnknown,
             format!("the ObjectSets cannot be listed; the host retries: {error}"),
         )
     })?;
@@ -59,7 +60,7 @@ pub(super) async fn check_sets(
             match kind_name(&owner.api_version, &owner.kind) == watched {
                 true => Ok(()),
                 false => Err(Refusal::temporary(
-                    "SetsRemain",
+                    Reason::SetsRemain,
                     format!(
                         "`spec.watch` names another kind, and the Configurator still has sets, such as the set of {owner}: restore the kind until the owners are deleted or have abandoned their sets"
                     ),
@@ -67,7 +68,7 @@ pub(super) async fn check_sets(
             }
         }
         Some(set) => Err(Refusal::temporary(
-            "SetsRemain",
+            Reason::SetsRemain,
             format!(
                 "`spec.sets` is missing, and the Configurator still has sets, such as the set of {}: restore `spec.sets` until the owners are deleted or have abandoned their sets",
                 set.spec.owner

@@ -24,6 +24,7 @@ use crate::resource;
 use crate::restore::Detector;
 use crate::rollout::Rollout;
 use crate::rollout::pinned_modules::PinnedModules;
+use crate::rollout::version::{Version, merged};
 use crate::run::driver::RunContext;
 use crate::run::object_records::ObjectRecords;
 use crate::run::tick_records::TickRecords;
@@ -35,16 +36,28 @@ use crate::telemetry::report::ReconcilerReport;
 use crate::worker::{self, WorkerParts, WorkerReport, needs_ledger};
 
 impl Reconciler {
-    /// Returns whether the running Configurator differs from `loaded` at most in its module.
-    pub(super) fn is_same_except_module(&self, loaded: &LoadedConfigurator) -> bool {
+    /// Returns whether the running Configurator differs from `loaded` at most in what a rollout changes. With a rehearsal, that includes
+    /// the inline parameters.
+    pub(super) fn is_same_except_version(
+        &self,
+        declared: &resource::Configurator,
+        loaded: &LoadedConfigurator,
+    ) -> bool {
         let Some(worker) = &self.worker else {
             return false;
         };
         let running = &worker.configurator;
+        let is_rehearsed = declared.spec.module.rollout.rehearse.is_some();
+        let parameters = match is_rehearsed && self.rollouts.sourced == loaded.sourced {
+            true => &running.parameters,
+            false => &loaded.configurator.parameters,
+        };
         loaded.resource == worker.resource
+            && self.observed.claims_every_object == declared.spec.deletion.every_object
             && **running
                 == Configurator {
                     generation: running.generation,
+                    parameters: parameters.clone(),
                     ..loaded.configurator.clone()
                 }
     }
@@ -56,6 +69,7 @@ impl Reconciler {
         &mut self,
         declared: &resource::Configurator,
         loaded: LoadedConfigurator,
+        stable: Version,
     ) {
         let running = self.worker.as_ref().map(|worker| &worker.configurator);
         let earlier_sets = (self.worker.as_ref())
@@ -67,7 +81,7 @@ impl Reconciler {
         }
         let LoadedConfigurator {
             configurator,
-            module,
+            sourced,
             resource,
             watched,
             related,
@@ -79,7 +93,17 @@ impl Reconciler {
             worker.stop().await;
         }
         let key = configurator.key.clone();
-        let digest = module.digest().to_string();
+        let digest = stable.digest().to_owned();
+        let is_new = self.observed.stable.is_none() && configurator.generation == 1;
+        self.note_stable(declared, configurator.generation, &stable);
+        let previous = self
+            .observed
+            .previous
+            .clone()
+            .zip(self.rollouts.own.previous.as_ref());
+        let previous =
+            previous.and_then(|(digest, inline)| Some((digest, merged(&sourced, inline).ok()?)));
+        self.rollouts.sourced = sourced;
         let by_finalizer = configurator.deletion.detection == DeletionDetection::Finalizer;
         let kind = crate::deletion::holders::kind_name(&resource.api_version, &resource.kind);
         if by_finalizer {
@@ -190,7 +214,7 @@ impl Reconciler {
             background: host.handlers.background.clone(),
             random_keys: host.handlers.random_keys.clone(),
             fresh_keys: crate::records::random_keys::FreshKeys::default(),
-            rollout: Arc::new(Rollout::new(module, rolled_back)),
+            rollout: Arc::new(Rollout::of(stable, previous, rolled_back)),
             executor: host.requests.executor.with_cache(cache.clone()),
             cache,
             responses: host.requests.response_budget.clone(),
@@ -237,12 +261,6 @@ impl Reconciler {
             metrics: host.metrics.clone(),
             series: self.series.clone(),
         });
-        let before = self.observed.stable.replace(digest.clone());
-        let is_new = before.is_none() && configurator.generation == 1;
-        if before.as_ref().is_some_and(|before| *before != digest) {
-            self.observed.previous = before;
-        }
-        self.observed.running = Some((configurator.generation, digest.clone()));
         self.observed.is_suspended = configurator.suspend;
         self.observed.claims_every_object = declared.spec.deletion.every_object;
         self.observed.report = WorkerReport::default();

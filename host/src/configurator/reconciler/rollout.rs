@@ -1,171 +1,225 @@
-//! Rolls out a loaded module, either to all objects at once or as a canary.
+//! Leads a new version through the stages of its rollout.
+//!
+//! The host that writes the status *leads*: it rehearses, and proposes the next stage in `status.rollout`. Every host, the leader too, enters
+//! a stage only once the API has stored it, so that no restart or hand-over takes an object back to the stable version. A canary without
+//! steps or a rehearsal needs no such status. Its end reaches the other hosts through the leader's entry in `status.hosts`, as does every
+//! rollback.
+
+mod canary;
+mod candidate;
+mod plans;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use configurator_core::canary::{CanaryDecision, CanaryPolicy, RunCounts};
+use configurator_core::rollout::choice::Start;
+use configurator_core::rollout::stage::Stage;
 use configurator_core::time::Timestamp;
-use configurator_guest::module::Module;
+use serde_json::{Map, Value};
+use tokio::sync::watch;
 
+use self::candidate::Candidate;
+pub(super) use self::plans::Planned;
+use self::plans::{Basis, Plans};
 use super::Reconciler;
-use super::handlers::check_handlers;
-use super::load::{LoadedConfigurator, predecessor_missing};
-use crate::configurator::status::Refusal;
-use crate::resource::{self, RolledBackStatus};
-use crate::rollout::canary::{self, Canary, CanaryEnd};
-use crate::rollout::hold;
+use super::choose::Choice;
+use super::load::LoadedConfigurator;
+use crate::resource::{self, RolledBackStatus, RolloutStatus, StageStatus};
+use crate::rollout::canary::Canary;
+use crate::rollout::last_good::parameters::OwnParameters;
+use crate::rollout::version::{Identity, Version};
 use crate::telemetry::observer::Notice;
 
-/// The time between two decisions about a canary.
+/// The time between two decisions about a rollout.
 const DECISION_INTERVAL: Duration = Duration::from_secs(1);
 
-#[derive(Default)]
-pub(super) struct CanaryState {
-    pub(super) running: Option<Canary>,
+/// `status.rollout`, as the API has it.
+pub(crate) type StoredRollout = watch::Receiver<Option<Box<RolloutStatus>>>;
+
+pub(super) struct Rollouts {
+    /// The version that is on its way to the objects.
+    pub(super) candidate: Option<Box<Candidate>>,
+    pub(super) own: OwnParameters,
+    /// The values from `spec.parametersFrom` with which the worker has started.
+    pub(super) sourced: Map<String, Value>,
+    stored: StoredRollout,
+    plans: Plans,
     decide_at: Option<Timestamp>,
-    /// The digest of the last canary that was promoted, and the module that it replaced. Another host may still roll the canary back.
-    promoted: Option<(String, Arc<Module>)>,
+    /// The last canary that was promoted, and the version that it replaced. Another host may still roll the canary back.
+    promoted: Option<Box<(Identity, Version, Arc<resource::Configurator>)>>,
 }
 
-impl CanaryState {
-    pub(super) fn next_deadline(&self) -> Option<Timestamp> {
+impl Rollouts {
+    pub(super) fn new(stored: StoredRollout) -> Self {
+        Self {
+            candidate: None,
+            own: OwnParameters::default(),
+            sourced: Map::new(),
+            stored,
+            plans: Plans::default(),
+            decide_at: None,
+            promoted: None,
+        }
+    }
+
+    pub(super) const fn next_deadline(&self) -> Option<Timestamp> {
         self.decide_at
+    }
+
+    pub(super) async fn next(&mut self) -> Planned {
+        self.plans.next().await
+    }
+
+    pub(super) fn canary(&self) -> Option<&Canary> {
+        Some(&self.candidate.as_ref()?.canary.as_ref()?.1)
+    }
+
+    /// Returns the stored status, if it is about the same rollout as `own`.
+    pub(super) fn stored_for(&self, own: &RolloutStatus) -> Option<Box<RolloutStatus>> {
+        self.stored
+            .borrow()
+            .clone()
+            .filter(|stored| candidate::is_same_rollout(stored, own))
     }
 }
 
 impl Reconciler {
-    /// Adds the stable module to `loaded` if the loaded module will be a canary and the stable module is compatible with the current
-    /// Configurator.
-    ///
-    /// A canary that was rolled back handles no object, even if no other module is available.
-    pub(super) fn attach_stable_module(
-        &self,
-        resource: &resource::Configurator,
-        mut loaded: LoadedConfigurator,
-    ) -> Result<LoadedConfigurator, Refusal> {
-        if canary::policy(resource).is_none() {
-            loaded.stable = None;
-            return Ok(loaded);
-        }
-        let running = self.worker.as_ref().map(|worker| worker.stable().clone());
-        let before = running.or_else(|| loaded.stable.take());
-        let candidate = loaded.module.digest();
-        if before
-            .as_ref()
-            .is_some_and(|before| before.digest() == candidate)
-        {
-            return Ok(loaded);
-        }
-        let fits = |before: &Arc<Module>| {
-            check_handlers(
-                &loaded.configurator,
-                Some(&self.admission.policy().ceiling),
-                None,
-                before,
-            )
-            .is_ok()
-        };
-        let stable = before.filter(fits);
-        let candidate = candidate.to_string();
-        if stable.is_none() && self.rejection_of(&candidate).is_some() {
-            let reason = "no known module has the handlers that the Configurator names";
-            return Err(predecessor_missing(
-                resource,
-                &candidate,
-                "was rolled back",
-                reason,
-            ));
-        }
-        loaded.stable = stable;
-        Ok(loaded)
-    }
-
-    /// Runs the loaded module for all objects at once, or as a canary if `spec.module.rollout` asks for a canary.
+    /// Runs what [`choose`](Self::choose) has chosen.
     pub(super) async fn roll_out(
         &mut self,
-        resource: &resource::Configurator,
-        mut loaded: LoadedConfigurator,
+        declared: &Arc<resource::Configurator>,
+        loaded: LoadedConfigurator,
+        choice: Choice,
     ) {
-        let candidate = loaded.module.clone();
-        let is_same = self.is_same_except_module(&loaded)
-            && self.observed.claims_every_object == resource.spec.deletion.every_object;
-        self.canary.promoted = None;
-        let (Some(policy), Some(stable)) = (canary::policy(resource), loaded.stable.take()) else {
-            self.end_canary(None);
+        let (is_same, generation) = (
+            self.is_same_except_version(declared, &loaded),
+            loaded.configurator.generation,
+        );
+        self.rollouts.promoted = None;
+        let Some(stable) = choice.stable.clone() else {
+            self.end_rollout(None);
             return match is_same {
-                true => self.swap(loaded.configurator.generation, candidate),
-                false => self.replace(resource, loaded).await,
+                true => self.swap(declared, generation, choice.loaded),
+                false => self.replace(declared, loaded, choice.loaded).await,
             };
         };
-        let rejection = self.rejection_of(&candidate.digest().to_string());
-        if rejection.is_some() {
-            self.end_canary(rejection.clone());
+        if choice.start == Start::Rejected {
+            self.end_rollout(choice.rejection.clone());
         }
-        if is_same {
-            let digest = stable.digest().to_string();
-            self.observed.running = Some((loaded.configurator.generation, digest));
-        } else {
-            self.canary.running = None;
-            loaded.module = stable;
-            self.replace(resource, loaded).await;
+        let (basis, had_worker) = (Basis::new(declared, &loaded), self.worker.is_some());
+        let earlier = self.rollouts.candidate.take();
+        match is_same {
+            true => self.note_stable(declared, generation, &stable),
+            false => self.replace(declared, loaded, stable.clone()).await,
         }
-        if rejection.is_some() {
+        if choice.start == Start::Rejected {
             return;
         }
-        let is_same_canary = |canary: &&mut Canary| {
-            canary.candidate.digest() == candidate.digest()
-                && canary.policy.fraction == policy.fraction
-        };
-        match self.canary.running.as_mut().filter(is_same_canary) {
-            Some(canary) => canary.policy = policy,
-            None => self.start_canary(policy, candidate),
+        let mut candidate = Box::new(Candidate::new(choice, basis, &self.rollouts));
+        if let Some(earlier) = earlier {
+            candidate.continue_from(*earlier, is_same);
+        }
+        // The rehearsal says nothing about another spec or other parameters.
+        if had_worker && !is_same || candidate.is_rehearsal_outdated() {
+            candidate.forget_rehearsal();
+        }
+        if candidate.canary.is_none() {
+            self.clear_canary();
+        }
+        (self.rollouts.plans, self.observed.rolled_back) = (Plans::default(), None);
+        self.rollouts.candidate = Some(candidate);
+        self.advance_rollout();
+        // The objects of an earlier canary return to the stable version.
+        if self.rollouts.candidate.is_some() && self.rollouts.canary().is_none() {
+            self.swap(declared, generation, stable);
         }
     }
 
-    /// Returns why a module was rolled back, if it was.
-    fn rejection_of(&self, digest: &str) -> Option<RolledBackStatus> {
-        let mut all = self
-            .observed
-            .rolled_back
-            .iter()
-            .chain(&self.last_good.rejected);
-        all.find(|rejected| rejected.digest == digest).cloned()
-    }
-
-    /// Starts a canary.
-    fn start_canary(&mut self, policy: CanaryPolicy, candidate: Arc<Module>) {
-        let Some(worker) = &mut self.worker else {
+    /// Follows the stored stage and the other hosts. The leader also does the work of the stage.
+    pub(super) fn advance_rollout(&mut self) {
+        self.rollouts.decide_at = None;
+        let (others, is_leader) = (
+            self.status_reporter.other_hosts(),
+            self.status_reporter.is_status_writer(),
+        );
+        let (Some(candidate), Some(_)) = (&self.rollouts.candidate, &self.worker) else {
             return;
         };
-        worker.start_canary(policy.fraction, candidate.clone());
-        let now = self.host.clock.now();
-        let canary = Canary {
-            candidate,
-            policy,
-            started_at: now,
+        let (stored, before) = (
+            self.rollouts.stored_for(&candidate.proposed),
+            candidate.proposed.clone(),
+        );
+        if let Some(rolled_back) = canary::rollback_among(&others, &candidate.identity) {
+            return self.roll_back(rolled_back);
+        }
+        let is_promoted = candidate.is_promoted_among(&others);
+        let Some(candidate) = &mut self.rollouts.candidate else {
+            return;
         };
-        let digest = canary.candidate.digest().to_string();
-        let percent = policy.fraction.percent();
-        self.announce(&Notice::CanaryStarted { digest, percent });
-        let local = canary.host_status(RunCounts::default(), None);
-        let progress = canary::progress(&local, &self.status_reporter.other_hosts());
-        self.observed.rolled_back = None;
-        self.observed.canary = Some(canary.status(progress, now));
-        self.observed.local_canary = Some(local);
-        self.canary.running = Some(canary);
-        self.canary.decide_at = Some(now.after(DECISION_INTERVAL));
-        self.status_reporter.schedule_write();
+        candidate.follow(stored, is_leader);
+        self.rollouts.decide_at = Some(self.host.clock.now().after(DECISION_INTERVAL));
+        match candidate.stage {
+            _ if is_promoted => self.promote(),
+            Stage::Promoted => self.promote(),
+            Stage::Pending => self.rehearse(is_leader),
+            Stage::Step(_) => self.run_canary(&others, is_leader),
+        }
+        if let Some(candidate) = self
+            .rollouts
+            .candidate
+            .as_ref()
+            .filter(|candidate| candidate.proposed != before)
+        {
+            if is_leader && candidate.proposed.stage != before.stage {
+                self.announce_stage(&candidate.proposed);
+            }
+            self.status_reporter.schedule_write();
+        }
     }
 
-    /// Ends any running canary. `rolled_back` holds the reason if the canary was rolled back.
-    pub(super) fn end_canary(&mut self, rolled_back: Option<RolledBackStatus>) {
-        self.observed.canary = None;
-        self.observed.local_canary = None;
-        self.observed.canary_hold = None;
-        self.observed.canary_deadlock = None;
+    /// Follows the decision of another host about the canary, or about the last canary that this host promoted.
+    pub(super) fn follow_other_hosts(&mut self) {
+        if self.rollouts.candidate.is_some() {
+            return self.advance_rollout();
+        }
+        let others = self.status_reporter.other_hosts();
+        let rolled_back = (self.rollouts.promoted.as_ref())
+            .and_then(|promoted| canary::rollback_among(&others, &promoted.0));
+        if let Some(rolled_back) = rolled_back
+            && let Some((_, before, declared)) =
+                self.rollouts.promoted.take().map(|promoted| *promoted)
+        {
+            self.swap(&declared, self.running_generation(), before);
+            self.roll_back(rolled_back);
+        }
+    }
+
+    /// Sets `status.rollout`. A host that does not run the newest generation leaves it as it is, because another host may run that.
+    pub(super) fn observe_rollout(&mut self) {
+        let stored = self.rollouts.stored.borrow().clone();
+        let is_current =
+            self.worker.is_some() && self.observed.refusal.is_none() && self.loads.is_idle();
+        let stable = [&self.observed.revision, &self.observed.stable];
+        self.observed.rollout = match &self.rollouts.candidate {
+            Some(candidate)
+                if is_current || self.rollouts.stored_for(&candidate.proposed).is_some() =>
+            {
+                candidate.status()
+            }
+            _ if !is_current => stored,
+            _ => stored.filter(|stored| {
+                stored.stage == StageStatus::Promoted
+                    && stable.contains(&&Some(stored.revision.clone()))
+            }),
+        };
+    }
+
+    /// Ends any rollout. `rolled_back` holds the reason if its canary was rolled back.
+    pub(super) fn end_rollout(&mut self, rolled_back: Option<RolledBackStatus>) {
+        self.clear_canary();
         self.observed.rolled_back = rolled_back;
-        self.canary.decide_at = None;
-        if self.canary.running.take().is_some()
+        (self.rollouts.decide_at, self.rollouts.plans) = (None, Plans::default());
+        if self.rollouts.candidate.take().is_some()
             && self.observed.rolled_back.is_some()
             && let Some(worker) = &mut self.worker
         {
@@ -174,105 +228,11 @@ impl Reconciler {
         self.status_reporter.schedule_write();
     }
 
-    /// Promotes the canary, rolls it back, or lets it continue. If hosts share the objects, the host that writes the status decides, and
-    /// the others follow.
-    pub(super) fn decide_canary(&mut self) {
-        self.canary.decide_at = None;
-        let (Some(canary), Some(worker)) = (&self.canary.running, &self.worker) else {
-            return;
-        };
-        let now = self.host.clock.now();
-        let digest = canary.candidate.digest().to_string();
-        let local = canary.host_status(
-            worker.rollout.canary_runs(&digest),
-            self.observed.report.canary.as_ref(),
-        );
-        let others = self.status_reporter.other_hosts();
-        let mut progress = canary::progress(&local, &others);
-        // The failing objects may belong to a host that has just left.
-        if !self.status_reporter.covers_all_shards(&others) {
-            progress.objects = None;
-        }
-        let health = self.observed.report.canary_health;
-        let own_hold = health.hold(canary.policy.max_faults).map(hold::condition);
-        let held = hold::reason(own_hold.as_ref(), &others, progress);
-        let deadlock = hold::deadlock(&local, worker.rollout.awaiting_promotion());
-        let mut status = canary.status(progress, now);
-        if let Some(reason) = &held {
-            let and = if status.awaits.is_empty() {
-                ""
-            } else {
-                ", and "
-            };
-            status.awaits = format!("{}{and}while {reason}", status.awaits);
-        }
-        let decide = || match canary.policy.decide(progress, canary.started_at, now) {
-            CanaryDecision::Wait if now < canary.started_at.after(canary.policy.duration) => None,
-            CanaryDecision::Wait => {
-                let cause = hold::deadlock_of_all(&local, deadlock.as_ref(), &others)
-                    .filter(|_| progress.objects.is_some())?;
-                let message = format!(
-                    "the canary {digest} cannot finish enough runs, because {cause}; new runs no longer use it. To give all objects this module, remove spec.module.rollout"
-                );
-                Some(CanaryEnd::RollBack(RolledBackStatus {
-                    digest: digest.clone(),
-                    message,
-                }))
-            }
-            CanaryDecision::Promote => held.is_none().then_some(CanaryEnd::Promote),
-            CanaryDecision::RollBack => {
-                Some(CanaryEnd::RollBack(canary.rolled_back(progress.counts)))
-            }
-        };
-        let ended = canary::ended_by(&digest, &others);
-        match ended.or_else(|| {
-            self.status_reporter
-                .is_status_writer()
-                .then(decide)
-                .flatten()
-        }) {
-            None => {
-                self.canary.decide_at = Some(now.after(DECISION_INTERVAL));
-                // The status names the hold, so it changes whenever the hold does.
-                self.observed.canary_hold = own_hold;
-                if std::mem::replace(&mut self.observed.canary_deadlock, deadlock)
-                    != self.observed.canary_deadlock
-                {
-                    self.status_reporter.schedule_write();
-                }
-                let current = (Some(status), Some(local));
-                if (&self.observed.canary, &self.observed.local_canary) != (&current.0, &current.1)
-                {
-                    (self.observed.canary, self.observed.local_canary) = current;
-                    self.status_reporter.schedule_write();
-                }
-            }
-            Some(CanaryEnd::Promote) => {
-                let candidate = canary.candidate.clone();
-                let before = worker.stable().clone();
-                self.swap(self.running_generation(), candidate);
-                self.end_canary(None);
-                self.canary.promoted = Some((digest, before));
-            }
-            Some(CanaryEnd::RollBack(rolled_back)) => self.roll_back(rolled_back),
-        }
-    }
-
-    /// Follows the decision of another host about the canary, or about the last canary that this host promoted.
-    pub(super) fn follow_other_hosts(&mut self) {
-        if self.canary.running.is_some() {
-            return self.decide_canary();
-        }
-        let Some((digest, before)) = &self.canary.promoted else {
-            return;
-        };
-        let ended = canary::ended_by(digest, &self.status_reporter.other_hosts());
-        if let Some(CanaryEnd::RollBack(rolled_back)) = ended {
-            let before = before.clone();
-            self.canary.promoted = None;
-            self.swap(self.running_generation(), before);
-            self.roll_back(rolled_back);
-        }
+    fn clear_canary(&mut self) {
+        self.observed.canary = None;
+        self.observed.local_canary = None;
+        self.observed.canary_hold = None;
+        self.observed.canary_deadlock = None;
     }
 
     fn running_generation(&self) -> i64 {
@@ -280,30 +240,48 @@ impl Reconciler {
         running.map_or(self.observed.generation, |(generation, _)| *generation)
     }
 
-    /// Rolls the canary back.
-    fn roll_back(&mut self, rolled_back: RolledBackStatus) {
-        let RolledBackStatus { digest, message } = rolled_back.clone();
-        self.announce(&Notice::RolledBack { digest, message });
-        self.end_canary(Some(rolled_back));
+    fn promote(&mut self) {
+        let (Some(candidate), Some(worker)) = (self.rollouts.candidate.take(), &self.worker) else {
+            return;
+        };
+        let (before, declared) = (worker.stable.clone(), candidate.basis.declared.clone());
+        self.swap(&declared, self.running_generation(), candidate.version);
+        self.end_rollout(None);
+        self.rollouts.promoted = Some(Box::new((candidate.identity, before, declared)));
     }
 
-    /// Makes this module the stable one. New runs use it.
-    fn swap(&mut self, generation: i64, module: Arc<Module>) {
-        let digest = module.digest().to_string();
-        self.observed.running = Some((generation, digest.clone()));
-        self.observed.stable = Some(digest.clone());
+    fn roll_back(&mut self, rolled_back: RolledBackStatus) {
+        let (digest, message) = (rolled_back.digest.clone(), rolled_back.message.clone());
+        self.announce(&Notice::RolledBack { digest, message });
+        self.end_rollout(Some(rolled_back));
+    }
+
+    /// Makes this version the stable one. New runs use it.
+    fn swap(&mut self, declared: &resource::Configurator, generation: i64, version: Version) {
+        self.note_stable(declared, generation, &version);
         let Some(worker) = &mut self.worker else {
             return;
         };
-        let before = worker.stable().digest().to_string();
-        if before == digest && !worker.has_canary() {
+        let (is_same, before) = (
+            worker.stable.is(&version.handle),
+            worker.stable.digest().to_owned(),
+        );
+        if is_same && !worker.has_canary() {
+            worker.stable = version;
             return;
         }
-        worker.swap(module);
-        if before == digest {
-            return;
+        let digest = version.digest().to_owned();
+        worker.make_stable(version);
+        let revisions = self
+            .observed
+            .previous_revision
+            .clone()
+            .zip(self.observed.revision.clone());
+        if !is_same {
+            let (before, digest) = revisions
+                .filter(|_| before == digest)
+                .unwrap_or((before, digest));
+            self.announce(&Notice::Swapped { before, digest });
         }
-        self.observed.previous = Some(before.clone());
-        self.announce(&Notice::Swapped { before, digest });
     }
 }

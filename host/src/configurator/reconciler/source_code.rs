@@ -4,6 +4,7 @@ use super::load::LoadedConfigurator;
 use crate::configurator::status::Refusal;
 use crate::host_context::HostContext;
 use crate::rollout::source_code::history::SourceHistory;
+use crate::telemetry::report::reason::Reason;
 
 /// Stores the loaded texts before they run. `in_use` has the digests of the modules that run, and of the previous one.
 pub(super) async fn keep_texts(
@@ -24,7 +25,7 @@ pub(super) async fn keep_texts(
                 "the config store must keep the source code for a rollback, but cannot be written; the host retries: {}",
                 fault.message
             );
-            return Err(Refusal::temporary("SourceNotStored", message));
+            return Err(Refusal::temporary(Reason::SourceNotStored, message));
         }
     }
     Ok(loaded)

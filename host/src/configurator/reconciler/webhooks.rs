@@ -19,7 +19,9 @@ use crate::declaration::permissions::{Permissions, WatchedResource};
 use crate::host_context::HostContext;
 use crate::resource;
 use crate::resource::webhooks::WebhooksSpec;
+use crate::rollout::version::Version;
 use crate::telemetry::redaction::Redactor;
+use crate::telemetry::report::reason::Reason;
 use crate::tenancy::permissions::is_allowed;
 use crate::tenancy::policies::NamespacePolicy;
 use crate::webhooks::handlers::{Hook, REVIEW_BYTES, WebhookHandlers};
@@ -42,14 +44,17 @@ pub(super) async fn prepare(
     };
     let Some(webhooks) = &host.webhooks else {
         let message = "spec.webhooks: this host serves no webhooks; set webhooks.enabled in the chart's values or in the host's settings";
-        return Err(Refusal::new("WebhooksDisabled", message.to_owned()));
+        return Err(Refusal::new(Reason::WebhooksDisabled, message.to_owned()));
     };
     check_patching(host, policy, declared, configurator, watched).await?;
     check_webhook_handlers(declared, module)?;
     check_subresources(host, spec, configurator, watched)
         .await
         .map_err(|reason| {
-            Refusal::temporary("SubresourceUnavailable", format!("spec.webhooks: {reason}"))
+            Refusal::temporary(
+                Reason::SubresourceUnavailable,
+                format!("spec.webhooks: {reason}"),
+            )
         })?;
     if spec.convert.is_none() {
         return Ok(());
@@ -57,7 +62,7 @@ pub(super) async fn prepare(
     let watch = &configurator.watch;
     let refusal = |reason: String| {
         Refusal::temporary(
-            "ConversionUnavailable",
+            Reason::ConversionUnavailable,
             format!("spec.webhooks.convert: {reason}"),
         )
     };
@@ -134,7 +139,7 @@ pub(super) fn check_write_grant(
         .map(|missing| (missing, "spec.capabilities"));
     match own.or_else(|| policy.ceiling.first_missing(&needed)) {
         Some((missing, origin)) => Err(Refusal::denied(
-            "CapabilityMissing",
+            Reason::CapabilityMissing,
             format!(
                 "spec.webhooks.default changes objects and needs {missing}, which {origin} does not allow"
             ),
@@ -173,11 +178,11 @@ pub fn check_webhook_handlers(
         };
         let (reason, problem) = match module.description().handler(handler) {
             None => (
-                "HandlerMissing",
+                Reason::HandlerMissing,
                 format!("the module lacks; it has: {}", module.handler_names()),
             ),
             Some(found) if found.accepts == Accepts::Batch => (
-                "HandlerMismatch",
+                Reason::HandlerMismatch,
                 "takes batches; a webhook gets one object".to_owned(),
             ),
             Some(_) => continue,
@@ -191,6 +196,14 @@ pub fn check_webhook_handlers(
         ));
     }
     Ok(())
+}
+
+fn with_parameters_of(version: Option<&Version>, configurator: &Configurator) -> Arc<Configurator> {
+    let own = version.and_then(|version| version.handle.parameters());
+    Arc::new(Configurator {
+        parameters: own.unwrap_or(&configurator.parameters).clone(),
+        ..configurator.clone()
+    })
 }
 
 fn reads_of(host: &HostContext, configurator: &Configurator) -> Reads {
@@ -212,13 +225,14 @@ impl Reconciler {
         &mut self,
         declared: &Arc<resource::Configurator>,
         loaded: &LoadedConfigurator,
+        stable: Option<&Version>,
     ) {
         self.webhooks = declared.spec.webhooks.is_some().then(|| {
-            let stable = loaded
-                .stable
-                .as_ref()
-                .filter(|stable| check_webhook_handlers(declared, stable).is_ok());
-            let module = stable.unwrap_or(&loaded.module).clone();
+            let stable =
+                stable.filter(|stable| check_webhook_handlers(declared, &stable.module).is_ok());
+            let module = stable
+                .map_or(&loaded.module, |stable| &stable.module)
+                .clone();
             let unchanged = self.webhooks.as_ref().filter(|earlier| {
                 earlier.module.digest() == module.digest()
                     && earlier.declared.metadata.generation == declared.metadata.generation
@@ -227,7 +241,7 @@ impl Reconciler {
             redactor.learn(&loaded.configurator.secrets);
             Arc::new(WebhookHandlers {
                 declared: declared.clone(),
-                configurator: Arc::new(loaded.configurator.clone()),
+                configurator: with_parameters_of(stable, &loaded.configurator),
                 watched: loaded.watched.clone(),
                 needs_random_key: self.host.handlers.random_keys.apply_to(&module),
                 module,
@@ -349,19 +363,25 @@ impl Reconciler {
         };
         let loaded = load(&self.host, checked, declared, earlier).await;
         if let Ok(loaded) = loaded {
-            self.serve_webhooks(declared, &loaded);
+            self.serve_webhooks(declared, &loaded, None);
         }
     }
 
     /// Follows the stable module.
     pub(super) fn update_webhooks(&mut self) {
         if let Some(handlers) = self.webhooks.clone()
-            && let Some(module) = self.worker.as_ref().map(|worker| worker.stable().clone())
-            && module.digest() != handlers.module.digest()
-            && check_webhook_handlers(&handlers.declared, &module).is_ok()
+            && let Some(stable) = self.worker.as_ref().map(|worker| &worker.stable)
+            && (stable.module.digest() != handlers.module.digest()
+                || stable
+                    .handle
+                    .parameters()
+                    .is_some_and(|own| *own != handlers.configurator.parameters))
+            && check_webhook_handlers(&handlers.declared, &stable.module).is_ok()
         {
+            let module = stable.module.clone();
             let needs_random_key = self.host.handlers.random_keys.apply_to(&module);
             self.webhooks = Some(Arc::new(WebhookHandlers {
+                configurator: with_parameters_of(Some(stable), &handlers.configurator),
                 module,
                 needs_random_key,
                 failures: Arc::default(),

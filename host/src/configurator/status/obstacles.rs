@@ -6,6 +6,7 @@ use configurator_core::request::SinkName;
 use super::conditions::{DEGRADED, READY};
 use super::{MAX_LIST_SIZE, ObservedState, newest};
 use crate::resource::{FailureStatus, HostStatus, MissingPermission, SetsDeletionSpec};
+use crate::telemetry::report::reason::Reason;
 use crate::tenancy::permissions::PermissionVerdict;
 
 /// Returns the reason and the message for a Configurator that is not ready, although its newest generation may run.
@@ -37,7 +38,7 @@ pub(super) fn to_readiness(state: &ObservedState) -> Option<(&'static str, Strin
             Some(403) => "; `configurator rbac --separate -f FILE` prints the roles to apply",
             _ => "",
         };
-        return Some(("WatchFailed", format!("{error}{advice}")));
+        return Some((Reason::WatchFailed.name(), format!("{error}{advice}")));
     }
     let Some(verdict @ PermissionVerdict::Refused { .. }) = &state.permitted else {
         return None;
@@ -58,18 +59,7 @@ pub(super) fn to_listing(host: &HostStatus) -> Option<(&str, String)> {
     let degraded = host.degraded.as_ref().filter(|_| !host.is_listed)?;
     let reason = degraded.reason.as_str();
     // A host that is merely starting can report these.
-    let is_unrelated = reason.starts_with("Objects")
-        || matches!(
-            reason,
-            "RolledBack"
-                | "StateKeyLost"
-                | "StateKeyReplaced"
-                | "SinkUnavailable"
-                | "FinalizersRemain"
-                | super::HOT_LOOP
-                | super::PINNED
-                | super::WEBHOOK_FAILING
-        );
+    let is_unrelated = Reason::parse(reason).is_some_and(Reason::allows_listing);
     (!is_unrelated).then(|| {
         (
             reason,
@@ -104,17 +94,28 @@ pub(super) fn with_way_out(
     condition: (&str, &str, &str),
     message: String,
 ) -> String {
-    let holds_up = match condition {
-        (_, _, super::HOT_LOOP | super::PINNED | "RunningPrevious") => false,
+    let (name, status, reason) = condition;
+    let holds_up = match (name, status, Reason::parse(reason)) {
+        (
+            _,
+            _,
+            Some(
+                Reason::HotLoop
+                | Reason::Pinned
+                | Reason::RunningPrevious
+                | Reason::RolloutHeld
+                | Reason::RolloutHalted,
+            ),
+        ) => false,
         // The previous revision still runs the deletions.
-        (_, _, reason)
-            if state.running.is_some()
-                && (state.refusal.as_ref()).is_some_and(|refusal| refusal.reason == reason) =>
+        _ if state.running.is_some()
+            && (state.refusal.as_ref()).is_some_and(|refusal| refusal.reason == reason) =>
         {
             state.report.has_deletions
         }
         // In these states, the host does not see which objects are being deleted.
-        (READY, "False", _) | (DEGRADED, "True", "ObjectsRestored" | "WatchFailed") => true,
+        (READY, "False", _)
+        | (DEGRADED, "True", Some(Reason::ObjectsRestored | Reason::WatchFailed)) => true,
         (DEGRADED, "True", _) => {
             // Other hosts do not report their deletions.
             let is_unknown = |host: &HostStatus| host.shards > 0 && host.degraded.is_some();

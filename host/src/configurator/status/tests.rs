@@ -1,6 +1,7 @@
 use expect_test::{Expect, expect};
 
 use super::*;
+use crate::telemetry::report::reason::Reason;
 
 /// Returns the state that [kstatus](https://github.com/kubernetes-sigs/cli-utils/blob/master/pkg/kstatus/README.md) derives from the
 /// conditions, as `kubectl wait`, Flux and Argo CD show it.
@@ -166,7 +167,7 @@ fn the_newest_generation_is_ready_reconciling_or_stalled() {
 #[test]
 fn a_spec_that_became_invalid_in_the_same_generation_is_not_ready() {
     let state = ObservedState {
-        refusal: Some(Refusal::new("Invalid", "spec.module is empty".into())),
+        refusal: Some(Refusal::new(Reason::Invalid, "spec.module is empty".into())),
         ..running()
     };
     check(

@@ -6,6 +6,7 @@ use configurator_core::request::SinkName;
 
 use super::{ObservedState, WEBHOOK_FAILING, objects_trouble};
 use crate::resource::{HostCondition, HostStatus};
+use crate::telemetry::report::reason::Reason;
 
 const WATCHING: &str = "Watching";
 const STORES_AVAILABLE: &str = "StoresAvailable";
@@ -18,10 +19,11 @@ const REVISION_STORED: &str = "RevisionStored";
 const CALLS_TIMELY: &str = "CallsTimely";
 const READS_FOLLOWED: &str = "ReadsFollowed";
 const EFFECTIVE: &str = "Effective";
+const PARAMETERS_CURRENT: &str = "ParametersCurrent";
 const OBJECTS_HEALTHY: &str = "ObjectsHealthy";
 const HOSTS_HEALTHY: &str = "HostsHealthy";
 
-pub(super) const ALL: [&str; 13] = [
+pub(super) const ALL: [&str; 14] = [
     WATCHING,
     STORES_AVAILABLE,
     SERVERS_AVAILABLE,
@@ -33,6 +35,7 @@ pub(super) const ALL: [&str; 13] = [
     CALLS_TIMELY,
     READS_FOLLOWED,
     EFFECTIVE,
+    PARAMETERS_CURRENT,
     OBJECTS_HEALTHY,
     HOSTS_HEALTHY,
 ];
@@ -61,11 +64,11 @@ pub(super) fn of_all_hosts(
     // Another host may refuse what this host runs, and an earlier release reports nothing but this reason.
     let hidden = others
         .iter()
-        .filter(|_| degraded != "HostDegraded")
+        .filter(|_| degraded != Reason::HostDegraded.name())
         .find_map(|host| {
             let other = host.degraded.as_ref()?;
             let is_shown = other.reason == degraded
-                || other.reason.starts_with("Objects")
+                || Reason::parse(&other.reason).is_some_and(Reason::is_of_objects)
                 || state
                     .refusal
                     .as_ref()
@@ -78,7 +81,7 @@ pub(super) fn of_all_hosts(
         });
     found.extend(hidden);
     // What every host says about the manifest must not hide the override of one host.
-    found.sort_by_key(|found| found.reason == "FieldsIgnored");
+    found.sort_by_key(|found| found.reason == Reason::FieldsIgnored.name());
     let first = |name: &&str| found.iter().find(|found| found.type_ == *name).cloned();
     ALL.iter().filter_map(first).collect()
 }
@@ -91,7 +94,7 @@ pub(super) fn of_host(state: &ObservedState) -> Vec<HostCondition> {
         .clone()
         .map(|error| match report.watch_status {
             Some(403) => ("WatchForbidden", error),
-            _ => ("WatchFailed", error),
+            _ => (Reason::WatchFailed.name(), error),
         });
     let source = state.running_source_error.as_ref().map(|error| {
         (
@@ -111,6 +114,7 @@ pub(super) fn of_host(state: &ObservedState) -> Vec<HostCondition> {
             (report.unfollowed.clone()).map(|message| ("ReadNotFollowed", message)),
         ),
         (EFFECTIVE, state.overridden.clone()),
+        (PARAMETERS_CURRENT, state.kept_parameters.clone()),
     ];
     let lasting = [
         (
@@ -118,7 +122,7 @@ pub(super) fn of_host(state: &ObservedState) -> Vec<HostCondition> {
             state
                 .unregistered
                 .clone()
-                .filter(|(reason, _)| *reason != "Registering")
+                .filter(|(reason, _)| *reason != Reason::Registering.name())
                 .or_else(|| state.unserved.clone())
                 .or_else(|| Some((WEBHOOK_FAILING, state.failing_webhooks.clone()?))),
         ),

@@ -57,8 +57,11 @@ impl ConfigOverlay {
             };
             self.journal.record(
                 action,
-                format!("config-store key {key}"),
-                fields,
+                (
+                    super::Target::Other("config-store key"),
+                    format!("config-store key {key}"),
+                ),
+                (fields, None),
                 Some(Approximation::Store),
             );
         }

@@ -1,6 +1,10 @@
 //! Collects the changes for one owner. An *owner* is a watched object whose run the preview simulates.
 
+use configurator_core::digest::digest_of;
+use configurator_core::fault::Fault;
+use configurator_core::rollout::rehearsal::{End, Plan, Verb, Write, template_of};
 use parking_lot::{Mutex, MutexGuard};
+use serde_json::json;
 
 use super::change::{Approximation, Change, ChangeAction, FieldChange};
 use crate::telemetry::redaction::Redactor;
@@ -12,6 +16,10 @@ pub(crate) struct Journal(Mutex<State>);
 #[derive(Default)]
 struct State {
     changes: Vec<Change>,
+    /// The same changes, as a rehearsal compares them.
+    writes: Vec<Write>,
+    is_incomplete: bool,
+    has_outage: bool,
     notes: Vec<String>,
     redactor: Redactor,
     request: String,
@@ -21,15 +29,58 @@ struct State {
     approximate: Option<Approximation>,
 }
 
+/// What a change writes to.
+pub(crate) enum Target<'a> {
+    /// An object with this group and kind.
+    Object(&'a str, &'a str),
+    /// Something else, with its noun.
+    Other(&'static str),
+}
+
 impl Journal {
+    /// Records a change. `unredacted` are its fields with their real values, if `fields` hides any.
     pub(crate) fn record(
         &self,
         action: ChangeAction,
-        object: String,
-        fields: Vec<FieldChange>,
+        (target, object): (Target<'_>, String),
+        (fields, unredacted): (Vec<FieldChange>, Option<Vec<FieldChange>>),
         approximate: Option<Approximation>,
     ) {
         let mut state = self.state();
+        let verb = match action {
+            ChangeAction::Create => Some(Verb::Create),
+            ChangeAction::Update | ChangeAction::Adopt | ChangeAction::Release => {
+                Some(Verb::Update)
+            }
+            ChangeAction::Delete => Some(Verb::Delete),
+            ChangeAction::Send | ChangeAction::Wait => None,
+        };
+        state.is_incomplete |= verb.is_none() || approximate == Some(Approximation::Unreadable);
+        // What a server generates differs between any two dry runs.
+        let is_comparable =
+            action != ChangeAction::Create || approximate != Some(Approximation::Generated);
+        let compared = unredacted
+            .as_ref()
+            .unwrap_or(&fields)
+            .iter()
+            .filter(|_| is_comparable);
+        let compared = compared.map(|field| {
+            (
+                field.path.clone(),
+                digest_of([json!([field.after]).to_string().as_bytes()]),
+            )
+        });
+        let (kind, template) = match target {
+            Target::Object(group, kind) => (kind, template_of(group, kind)),
+            Target::Other(noun) => (noun, None),
+        };
+        state.writes.extend(verb.map(|verb| Write {
+            verb,
+            kind: kind.to_owned(),
+            object: object.clone(),
+            template,
+            fields: compared.collect(),
+        }));
         let reason = state
             .reason
             .clone()
@@ -42,6 +93,47 @@ impl Journal {
             fields,
             approximate,
         });
+    }
+
+    /// Adds a note on why the run may do more than the plan shows.
+    pub(crate) fn end_early(&self, note: impl Into<String>) {
+        self.state().is_incomplete = true;
+        self.note(note);
+    }
+
+    /// Records a fault of a sink, which may show that the plan is worthless.
+    pub(crate) fn on_fault(&self, fault: &Fault) {
+        self.state().has_outage |= fault.kind.is_outage();
+    }
+
+    /// Takes the writes without their values. `end` is how the run has ended.
+    pub(crate) fn take_plan(&self, end: End) -> Plan {
+        let State {
+            mut writes,
+            changes,
+            redactor,
+            is_incomplete,
+            has_outage,
+            ..
+        } = std::mem::take(&mut *self.state());
+        for write in &mut writes {
+            // A key of a map can be a secret.
+            let fields = std::mem::take(&mut write.fields).into_iter();
+            write.fields = fields
+                .map(|(path, value)| (redactor.redact(&path), value))
+                .collect();
+        }
+        Plan {
+            writes,
+            end: match end {
+                _ if has_outage => End::Outage,
+                End::Complete if is_incomplete => End::Incomplete,
+                end => end,
+            },
+            waits: changes
+                .iter()
+                .any(|change| change.action == ChangeAction::Wait),
+        }
     }
 
     pub(crate) fn wait(&self, object: String, reason: String) {

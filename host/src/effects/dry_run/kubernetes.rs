@@ -24,7 +24,7 @@ use tokio::sync::Mutex;
 
 use super::change::{Approximation, ChangeAction};
 use super::diff::diff_objects;
-use super::{Journal, UnsentSink, dry_run_client};
+use super::{Journal, Target, UnsentSink, dry_run_client};
 use crate::cluster::faults::{fault_of, is_immutable};
 use crate::effects::phrases::{FIELD_CONFLICT, NO_DRY_RUN};
 use crate::objects::text;
@@ -348,19 +348,22 @@ impl DryRunKubernetes {
             }
             _ => ChangeAction::Update,
         };
+        let kind = if request.kind.is_empty() {
+            &request.plural
+        } else {
+            &request.kind
+        };
         let object = MemberKey::Kubernetes {
             group: request.group.clone(),
-            kind: if request.kind.is_empty() {
-                &request.plural
-            } else {
-                &request.kind
-            }
-            .clone(),
+            kind: kind.clone(),
             namespace: request.namespace.clone(),
             name: request.name.clone(),
         };
+        let secret = effect.after.as_ref().filter(|_| is_secret(request));
+        let unredacted = secret.map(|after| diff_objects(effect.before.as_ref(), after, false));
+        let target = (Target::Object(&request.group, kind), object.to_string());
         self.journal
-            .record(action, object.to_string(), fields, effect.approximate);
+            .record(action, target, (fields, unredacted), effect.approximate);
         true
     }
 }

@@ -8,11 +8,13 @@ mod journal;
 mod kubernetes;
 mod secret_store;
 mod sinks;
+mod snapshot;
 
 pub(crate) use self::client::dry_run_client;
 pub(crate) use self::config_store::ConfigOverlay;
 pub(crate) use self::diff::diff;
-pub(crate) use self::journal::Journal;
+pub(crate) use self::journal::{Journal, Target};
 pub(crate) use self::kubernetes::DryRunKubernetes;
 pub(crate) use self::secret_store::SecretOverlay;
 pub(crate) use self::sinks::{AttributingSink, UnsentSink};
+pub(crate) use self::snapshot::snapshot_client;

@@ -36,8 +36,11 @@ impl SecretOverlay {
                 .learn(|redactor| redactor.learn_values(secret.iter().map(|secret| &secret.value)));
             self.journal.record(
                 action,
-                format!("secret-store secret {name}"),
-                Vec::new(),
+                (
+                    super::Target::Other("secret-store secret"),
+                    format!("secret-store secret {name}"),
+                ),
+                (Vec::new(), None),
                 Some(Approximation::Store),
             );
         }

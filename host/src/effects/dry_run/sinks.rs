@@ -8,8 +8,8 @@ use configurator_core::capability::host_of;
 use configurator_core::fault::Fault;
 use configurator_core::result::SinkResponse;
 
-use super::Journal;
 use super::change::{Approximation, ChangeAction};
+use super::{Journal, Target};
 use crate::sinks::{Scope, Sink};
 
 /// A sink that records each request without sending it, because even an HTTP `GET` may have side effects.
@@ -34,8 +34,8 @@ impl Sink for UnsentSink {
         };
         self.0.record(
             ChangeAction::Send,
-            description,
-            Vec::new(),
+            (Target::Other("request"), description),
+            (Vec::new(), None),
             Some(Approximation::NoDryRun),
         );
         Ok(SinkResponse::default())
@@ -60,7 +60,8 @@ impl Sink for AttributingSink {
         scope: &Scope,
     ) -> Result<SinkResponse, Fault> {
         self.journal.begin_request(&scope.request_name);
-        self.sink.execute(operation, scope).await
+        let executed = self.sink.execute(operation, scope).await;
+        executed.inspect_err(|fault| self.journal.on_fault(fault))
     }
 
     async fn probe(&self) -> Result<(), Fault> {

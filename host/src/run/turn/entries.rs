@@ -64,6 +64,11 @@ impl MachineRun {
         let module =
             await_while_polling_leaves(leaves, ended, machine_context.pinned_modules.get(pinned))
                 .await;
+        let module = module.map(|module| {
+            self.context
+                .rollout
+                .with_own_parameters(module, &self.start.members)
+        });
         module.map_err(|reason| {
             format!(
                 "the phase started with the module {pinned} and stays on it (spec.machine.moduleUpgrade is Pinned), but the module is unavailable: {reason}. Restore the module, or restart the phase with a Command with verb Restart"

@@ -16,6 +16,7 @@ use crate::sets::abandonment::{self, Abandonment};
 use crate::sets::context::SetContext;
 use crate::sets::faults::failed;
 use crate::sets::inventory::word::Word;
+use crate::sets::leftovers;
 use crate::sets::live::LiveSet;
 use crate::sets::namespaces::outlive_namespace;
 use crate::sets::outcome::AttemptEnd;
@@ -261,6 +262,7 @@ impl SetRun<'_> {
                 let terminator = PreTerminator::new(&redacting);
                 let preparation = terminator.send(&mut set, object).await?;
                 if let Preparation::Done = preparation {
+                    Box::pin(leftovers::leave_behind(&self.context, &mut set)).await?;
                     has_running_job =
                         Box::pin(terminator.end_jobs(&set, (policy, self.context.clock.now())))
                             .await?;

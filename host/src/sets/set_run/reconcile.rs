@@ -228,6 +228,9 @@ impl SetRun<'_> {
         if is_whole && self.retain_dropped_volumes(&mut set, &object, None) {
             self.storage.save(&mut set).await?;
         }
+        let leftovers =
+            permissions::leftovers(run, set.desired.as_ref(), &set.members, &sets.kinds).await?;
+        set.note_leftovers(leftovers);
         let Some(desired) = &set.desired else {
             return Err(unsupported("the set has no entries"));
         };
@@ -237,7 +240,6 @@ impl SetRun<'_> {
         let pruning = match keeps_members {
             true => Pruning::Suspended,
             false => {
-                permissions::check_pruned(run, desired, &set.members, &sets.kinds).await?;
                 let cache = self.context.executor.cache();
                 if cache.has_absences(run)
                     && set

@@ -3,6 +3,8 @@
 use configurator_core::time::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 
+use super::reason::Reason;
+
 /// Names of conditions.
 pub mod conditions {
     /// The newest generation runs, and its objects are listed.
@@ -50,9 +52,9 @@ pub struct Refusal {
 
 impl Refusal {
     /// Creates a refusal that only a change to the Configurator resolves.
-    pub(crate) fn new(reason: &'static str, message: String) -> Self {
+    pub(crate) fn new(reason: Reason, message: String) -> Self {
         Self {
-            reason,
+            reason: reason.name(),
             message,
             may_change: false,
             is_denial: false,
@@ -60,7 +62,7 @@ impl Refusal {
     }
 
     /// Creates a temporary refusal. The host retries, and an earlier generation keeps running.
-    pub(crate) fn temporary(reason: &'static str, message: String) -> Self {
+    pub(crate) fn temporary(reason: Reason, message: String) -> Self {
         Self {
             may_change: true,
             ..Self::new(reason, message)
@@ -68,16 +70,20 @@ impl Refusal {
     }
 
     /// Creates a refusal for a Configurator that an external rule forbids. The host stops an earlier generation, and retries.
-    pub(crate) fn denied(reason: &'static str, message: String) -> Self {
+    pub(crate) fn denied(reason: Reason, message: String) -> Self {
         Self {
             is_denial: true,
             ..Self::temporary(reason, message)
         }
     }
 
+    pub(crate) fn is(&self, reason: Reason) -> bool {
+        self.reason == reason.name()
+    }
+
     /// Returns whether the spec itself is wrong, whatever module it names.
     pub(crate) fn is_of_spec(&self) -> bool {
-        self.reason == "Invalid"
+        self.is(Reason::Invalid)
     }
 
     /// Returns whether the refusal lasts until a user changes something. The host still retries if the fix may be outside the Configurator.

@@ -3,7 +3,7 @@
 use anyhow::Result;
 use configurator_tests::fake_module_source::FakeModuleSource;
 use configurator_tests::guests::{digest, scripted, variant};
-use configurator_tests::machine::{definition, step};
+use configurator_tests::machine::definition;
 use configurator_tests::run_recorder::RunRecorder;
 use serde_json::{Value, json};
 
@@ -27,12 +27,11 @@ async fn roll_back(script: &Value, is_machine: bool) -> Result<()> {
     });
     if is_machine {
         declared["spec"]["machine"] = json!({"phases": [
-            {"name": "Work", "onDone": "Done", "serial": [step("write", script.clone())]},
+            {"name": "Work", "onDone": "Done", "serial": [{"name": "write", "handler": "root"}]},
             {"name": "Done", "terminal": true},
         ]});
     } else {
         declared["spec"]["chain"] = json!({"phases": [{"name": "root"}]});
-        declared["spec"]["parameters"] = json!({"root": script});
     }
     world.apply(&definition("Thing")).await?;
     world.apply(&declared).await?;
@@ -42,6 +41,14 @@ async fn roll_back(script: &Value, is_machine: bool) -> Result<()> {
         async |field: &str| anyhow::Ok(status(&world).await?[field]["digest"] == digest(&two));
     world
         .until("the canary", async || shows("canary").await)
+        .await?;
+    // The stable module keeps its parameters, with which it sends nothing.
+    declared["spec"]["parameters"] = json!({"root": script, "script": script});
+    world.apply(&declared).await?;
+    world
+        .until("the new parameters", async || {
+            Ok(status(&world).await?["observedGeneration"] == 2)
+        })
         .await?;
     for name in ["a", "b", "c", "d"] {
         let metadata = json!({"namespace": "shop", "name": name});

@@ -23,6 +23,7 @@ mod stage;
 mod statuses;
 mod successors;
 mod traces;
+mod upgrades;
 
 use std::time::Duration;
 

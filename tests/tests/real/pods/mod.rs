@@ -8,4 +8,5 @@ mod postgres;
 mod prunes;
 mod tutorials;
 mod twins;
+mod upgrades;
 mod webhooks;

@@ -251,7 +251,7 @@ on_both!(
 );
 
 on_both!(
-    a_prune_without_permission_refuses_the_entire_set,
+    a_member_that_may_not_be_pruned_holds_up_no_other,
     async |scene: Scene| {
         let secret = json!({"name": "s", "object": {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "s"}}});
         scene
@@ -266,7 +266,7 @@ on_both!(
         scene
             .world
             .until("the prune is refused", || async {
-                Ok(scene.failure("web").await?.contains("cannot prune Secret"))
+                Ok(scene.failure("web").await?.contains("/s cannot be deleted"))
             })
             .await?;
         let failure = scene.failure("web").await?;
@@ -274,7 +274,7 @@ on_both!(
             failure.contains(r#"resources: ["secrets"], verbs: [apply, delete, get, watch]"#),
             "{failure}"
         );
-        assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "1");
+        assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "2");
         scene.configure(|_| ()).await?;
         scene
             .until_status("web", "the Secret is pruned", |status| status.objects == 1)

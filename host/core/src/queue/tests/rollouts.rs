@@ -1,6 +1,7 @@
 //! Tests of switching to a new module, either for all objects or as a canary for a fraction of them.
 
 use super::*;
+use crate::canary::Fraction;
 use crate::canary::health::Symptom;
 
 /// The canary percentage. Among the objects `a` to `h`, it selects `c`, `d`, `e` and `h`.

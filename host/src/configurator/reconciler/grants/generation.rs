@@ -16,6 +16,7 @@ use crate::configurator::status::Refusal;
 use crate::declaration::permissions::WatchedResource;
 use crate::host_context::HostContext;
 use crate::rollout::admitted::AdmittedModule;
+use crate::telemetry::report::reason::Reason;
 use crate::tenancy::policies::NamespacePolicy;
 use crate::worker::related::RelatedWatch;
 use crate::{parameters, resource};
@@ -93,12 +94,12 @@ impl Generation {
             && current.service_account.as_ref() != Some(account)
         {
             return Err(Refusal::denied(
-                "PolicyDenied",
+                Reason::PolicyDenied,
                 format!("the policies no longer assign the {account}"),
             ));
         }
         parameters::check_sources(&policy.ceiling, &self.declared.spec.parameters_from)
-            .map_err(|refusal| Refusal::denied("PolicyDenied", refusal.message))?;
+            .map_err(|refusal| Refusal::denied(Reason::PolicyDenied, refusal.message))?;
         check_watch(&current, &self.watched, &policy.ceiling)?;
         for (index, related) in self.related.iter().enumerate() {
             check_related(&current, &policy.ceiling, index, related)?;
@@ -144,7 +145,7 @@ impl Generation {
             .iter()
             .map(|module| module.check(&*host.handlers.modules, &policy.modules));
         let checked = futures::future::try_join_all(checks).await;
-        checked.map_err(|message| Refusal::denied("PolicyDenied", message))?;
+        checked.map_err(|message| Refusal::denied(Reason::PolicyDenied, message))?;
         failure
     }
 }

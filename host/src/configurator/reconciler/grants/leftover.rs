@@ -4,6 +4,7 @@ use crate::configurator::reconciler::account::check_permissions_of;
 use crate::configurator::status::Refusal;
 use crate::declaration::permissions::Permission;
 use crate::host_context::HostContext;
+use crate::telemetry::report::reason::Reason;
 use crate::tenancy::policies::NamespacePolicy;
 use crate::{objects, resource};
 
@@ -18,8 +19,9 @@ pub(super) async fn check(
         return Ok(());
     };
     let registered = webhooks.registered_resources(&host.client, &key).await;
-    let registered = registered
-        .map_err(|error| Refusal::temporary("CheckFailed", objects::describe_error(&error)))?;
+    let registered = registered.map_err(|error| {
+        Refusal::temporary(Reason::CheckFailed, objects::describe_error(&error))
+    })?;
     for (group, resource) in registered {
         let namespaces = std::slice::from_ref(&key.namespace);
         let allowed = policy
@@ -27,13 +29,13 @@ pub(super) async fn check(
             .check(|rules| rules.check_watch(&group, &resource, namespaces));
         allowed.map_err(|fault| {
             Refusal::denied(
-                "WatchNotAllowed",
+                Reason::WatchNotAllowed,
                 format!("spec.webhooks: {}", fault.message),
             )
         })?;
         let account = policy
             .account_of(newest)
-            .map_err(|error| Refusal::denied("Invalid", error.to_string()))?;
+            .map_err(|error| Refusal::denied(Reason::Invalid, error.to_string()))?;
         let permission = Permission {
             namespace: key.namespace.clone(),
             group,

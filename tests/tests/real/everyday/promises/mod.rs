@@ -8,7 +8,7 @@
 mod admission;
 mod always;
 mod combination;
-mod dice;
+pub(super) mod dice;
 mod disturbances;
 mod interventions;
 mod journal;
@@ -16,7 +16,7 @@ mod oracles;
 mod reach;
 mod replay;
 mod restore;
-mod roles;
+pub(super) mod roles;
 mod scene;
 mod troubles;
 mod twin;

@@ -68,6 +68,8 @@ pub struct History {
     pub steps: Vec<Step>,
     /// The Apps that come and go within one interruption.
     pub unseen: BTreeSet<usize>,
+    /// False for a single host, which has no Lease to lose in an outage.
+    pub has_shards: bool,
 }
 
 impl History {
@@ -144,6 +146,33 @@ impl History {
             operator,
             steps,
             unseen,
+            has_shards: true,
+        }
+    }
+
+    pub fn of_missed_label(seed: u64) -> Self {
+        let interruption = match seed {
+            0 => Interruption::Outage,
+            1 => Interruption::Stop,
+            _ => Interruption::Suspension,
+        };
+        let step = |act, begins, ends| Step {
+            acts: vec![(1, act)],
+            begins,
+            ends,
+        };
+        Self {
+            operator: Operator {
+                has_set: true,
+                ..Self::draw(&Dice::new(seed)).operator
+            },
+            steps: vec![
+                step(Act::Create(false), None, None),
+                step(Act::KeepByLabel, Some(interruption), None),
+                step(Act::DropClaim, None, Some(interruption)),
+            ],
+            unseen: BTreeSet::new(),
+            has_shards: false,
         }
     }
 

@@ -29,12 +29,23 @@ fn an_interruption_changes_nothing_in_further_histories() -> Result<()> {
     replay::check_promises(seeds.start.midpoint(seeds.end)..seeds.end, play_seed)
 }
 
+/// Few drawn histories keep a claim by a label, and drop its entry, within one interruption.
+#[test]
+fn a_label_that_no_handler_has_seen_keeps_a_claim() -> Result<()> {
+    replay::check_promises(0..3, |seed| {
+        play_history(seed, &History::of_missed_label(seed))
+    })
+}
+
 fn play_seed(seed: u64) -> Result<Verdict> {
-    let history = History::draw(&Dice::new(seed));
+    play_history(seed, &History::draw(&Dice::new(seed)))
+}
+
+fn play_history(seed: u64, history: &History) -> Result<Verdict> {
     let play = |is_disturbed| {
         replay::runtime(seed)?.block_on(async {
             let journal = Journal::start();
-            let played = Play::run(seed, &history, is_disturbed, journal.clone()).await;
+            let played = Play::run(seed, history, is_disturbed, journal.clone()).await;
             anyhow::Ok((journal, played))
         })
     };
@@ -42,7 +53,7 @@ fn play_seed(seed: u64) -> Result<Verdict> {
     let mut broken = String::new();
     if let (Ok(twin), Ok(disturbed)) = (&twin, &disturbed) {
         for (step, snapshot) in disturbed {
-            let difference = snapshot.difference(&twin[step], &history, *step);
+            let difference = snapshot.difference(&twin[step], history, *step);
             if let Some(difference) = difference {
                 let promise = Promise::InterruptionChangesNothing;
                 broken += &format!("  {promise:?}: after step {step}: {difference}\n");

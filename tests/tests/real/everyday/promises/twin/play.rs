@@ -162,10 +162,12 @@ impl<'a> Play<'a> {
         self.stage.servers.cluster = client.clone().into();
         self.stage.servers = self.stage.servers.clone().with_cluster_store("default");
         let host = self.stage.start_host(|builder| {
-            (builder
-                .modules(EverydayModule)
-                .incarnation(1)
-                .sharding(sharding))
+            let builder = builder.modules(EverydayModule).incarnation(1);
+            (if self.history.has_shards {
+                builder.sharding(sharding)
+            } else {
+                builder
+            })
             .partition_grace(GRACE)
             .state_retention(GRACE)
         });
@@ -526,10 +528,10 @@ impl Snapshot {
             {
                 expected["tick"] = found["tick"].clone();
             }
-            // Another row: a claim that loses its entry may stay.
+            // Another row: a claim that loses its entry may stay. Until the end, its prune may also wait for a late Job.
             if let Some((_, app)) = name.strip_prefix(CLAIM.1).and_then(|it| it.split_once('/'))
                 && history.has_dropped_claim(app, step)
-                && found == Some(json!(false))
+                && (found == Some(json!(false)) || found.is_some() && step < history.steps.len())
             {
                 return None;
             }

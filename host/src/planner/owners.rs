@@ -10,8 +10,8 @@ use kube::core::SelectorExt as _;
 use kube::{Client, ResourceExt as _};
 use serde_json::{Value, json};
 
+use super::PreviewConfigurator;
 use super::{PreviewError, Subject};
-use crate::configurator::reconciler::preview::PreviewConfigurator;
 use crate::effects::dry_run::dry_run_client;
 use crate::objects::{self, apply_patch, text};
 use crate::resource::key_of;
@@ -21,17 +21,17 @@ const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
 /// An object for which the preview calls the handlers.
 #[derive(Clone)]
-pub(super) struct Owner {
-    pub(super) object: Value,
+pub(crate) struct Owner {
+    pub(crate) object: Value,
     /// The stored object, if a manifest has changed it.
-    pub(super) replaced: Option<Value>,
-    pub(super) event: WatchEvent,
-    pub(super) origin: Origin,
+    pub(crate) replaced: Option<Value>,
+    pub(crate) event: WatchEvent,
+    pub(crate) origin: Origin,
 }
 
 /// The origin of an owner's state.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Origin {
+pub(crate) enum Origin {
     Stored,
     /// A dry run of a manifest changed the owner.
     Changed,
@@ -42,33 +42,43 @@ pub(super) enum Origin {
 }
 
 impl Owner {
-    pub(super) fn key(&self) -> ObjectRef {
+    /// Returns an object as the cluster has it.
+    pub(super) const fn stored(object: Value, event: WatchEvent) -> Self {
+        Self {
+            object,
+            replaced: None,
+            event,
+            origin: Origin::Stored,
+        }
+    }
+
+    pub(crate) fn key(&self) -> ObjectRef {
         key_in(&self.object)
     }
 
-    pub(super) fn uid(&self) -> &str {
+    pub(crate) fn uid(&self) -> &str {
         text(&self.object, "/metadata/uid")
     }
 }
 
-pub(super) struct OwnerFinder<'a> {
-    pub(super) loaded: &'a PreviewConfigurator,
-    pub(super) client: &'a Client,
-    pub(super) now: Timestamp,
+pub(crate) struct OwnerFinder<'a> {
+    pub(crate) loaded: &'a PreviewConfigurator,
+    pub(crate) client: &'a Client,
+    pub(crate) now: Timestamp,
     /// True if the declaration changed. Handlers then see every object as added.
-    pub(super) is_restarted: bool,
+    pub(crate) is_restarted: bool,
 }
 
 impl OwnerFinder<'_> {
     /// Returns the owners. Stops listing after `limit` owners.
-    pub(super) async fn find(
+    pub(crate) async fn find(
         &self,
         subject: &Subject,
         limit: usize,
     ) -> Result<Vec<Owner>, PreviewError> {
         let mut owners = Vec::new();
         match subject {
-            Subject::All => return self.list_all(limit).await,
+            Subject::All => return self.list_all(limit, Some).await,
             Subject::Undone { owner, .. } | Subject::Released(owner) => {
                 owners.push(self.get_by_name(owner).await?)
             }
@@ -99,7 +109,12 @@ impl OwnerFinder<'_> {
         Ok(owners)
     }
 
-    async fn list_all(&self, limit: usize) -> Result<Vec<Owner>, PreviewError> {
+    /// Returns what `keep` makes of each watched object. Stops listing after `limit` of those.
+    pub(super) async fn list_all<T>(
+        &self,
+        limit: usize,
+        keep: impl Fn(Owner) -> Option<T>,
+    ) -> Result<Vec<T>, PreviewError> {
         let watch = &self.loaded.configurator.watch;
         let namespaces = match self.loaded.is_namespaced && !watch.namespaces.is_empty() {
             true => watch.namespaces.clone(),
@@ -119,7 +134,7 @@ impl OwnerFinder<'_> {
                 owners.extend(
                     page.into_iter()
                         .filter(|object| self.selects(object))
-                        .map(|object| self.owner(object, Origin::Stored)),
+                        .filter_map(|object| keep(self.owner(object, Origin::Stored))),
                 );
             }
         }

@@ -94,7 +94,7 @@ pub(super) async fn preview(
 
 impl MachinePreview<'_> {
     async fn run(mut self) -> Result<(), StopReason> {
-        let now = self.runner.host.clock.now();
+        let now = self.runner.now;
         let observed = Event::Observed {
             is_changed: self.owner.event == WatchEvent::Modified,
             is_canceled: is_marked_cancelled(self.owner.object.get("metadata")),
@@ -117,7 +117,7 @@ impl MachinePreview<'_> {
             return Ok(());
         };
         if let PhaseKind::Active { .. } = phase.kind {
-            self.runner.journal.note(format!(
+            self.runner.journal.end_early(format!(
                 "the plan ends in the phase {}, whose later steps may make more changes",
                 phase.name
             ));
@@ -210,7 +210,7 @@ impl MachinePreview<'_> {
             &self.state.phase,
             entry,
             results,
-            self.runner.host.clock.now(),
+            self.runner.now,
         );
         self.runner.drive(&mut run, step, self.owner).await?;
         run.take_entry_result()

@@ -77,7 +77,7 @@ impl Performer for PreviewRun<'_> {
     }
 
     fn now(&self) -> Timestamp {
-        self.runner.host.clock.now()
+        self.runner.now
     }
 
     fn before_step(&mut self, _: &Step) {
@@ -99,7 +99,7 @@ impl Performer for PreviewRun<'_> {
         runner
             .journal
             .learn(|redactor| drop(redactor.learn_from(&sources)));
-        Next::Continue(self.run.on_call(result, runner.host.clock.now()))
+        Next::Continue(self.run.on_call(result, runner.now))
     }
 
     async fn execute_plan(&mut self, plan: &Plan) -> Next<Self::End> {
@@ -135,7 +135,7 @@ impl Performer for PreviewRun<'_> {
             .iter()
             .filter_map(|result| result.error.clone())
             .collect();
-        Next::Continue(self.run.on_results(results, runner.host.clock.now()))
+        Next::Continue(self.run.on_results(results, runner.now))
     }
 
     async fn reconcile(&mut self, request: &SetRequest) -> SetOutcome {
@@ -157,7 +157,7 @@ impl Performer for PreviewRun<'_> {
     }
 
     fn on_set(&mut self, outcome: SetOutcome) -> Step {
-        self.run.on_set(outcome, self.runner.host.clock.now())
+        self.run.on_set(outcome, self.runner.now)
     }
 
     async fn pause(&mut self, pause: Pause) -> Next<Self::End> {

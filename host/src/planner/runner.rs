@@ -12,21 +12,23 @@ use configurator_core::handler::{CallFault, CallLimits, HandlerOutput, WatchEven
 use configurator_core::plan::Failure;
 use configurator_core::restore::Verdict;
 use configurator_core::retry::Attempts;
+use configurator_core::rollout::rehearsal::{End, Plan};
 use configurator_core::run::{Call, Chain, Run, RunMember, RunStart, Step};
+use configurator_core::time::Timestamp;
 use configurator_guest::log::no_log;
 use kube::Client;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
 use self::steps::PreviewRun;
+use super::PreviewConfigurator;
 use super::owners::{Origin, Owner};
 use super::{Approximation, ChangeAction, OwnerPreview, machine};
-use crate::configurator::reconciler::preview::PreviewConfigurator;
 use crate::deletion::finalizer::finalizer_name;
 use crate::effects::declarative::DeclarativeRequests;
 use crate::effects::dry_run::{
-    AttributingSink, ConfigOverlay, DryRunKubernetes, Journal, SecretOverlay, UnsentSink, diff,
-    dry_run_client,
+    AttributingSink, ConfigOverlay, DryRunKubernetes, Journal, SecretOverlay, Target, UnsentSink,
+    diff, dry_run_client,
 };
 use crate::effects::executor::Executor;
 use crate::host_context::HostContext;
@@ -44,41 +46,68 @@ use crate::telemetry::metrics::{Metrics, SetMetrics};
 use crate::watching::watched::LazyObject;
 
 /// The environment of one owner's preview. Its sinks, stores, metrics and Events are separate from those of the host.
-pub(super) struct Runner<'a> {
-    pub(super) host: &'a HostContext,
-    pub(super) loaded: &'a PreviewConfigurator,
-    pub(super) journal: Arc<Journal>,
-    pub(super) client: Client,
-    pub(super) config: Arc<ConfigOverlay>,
-    pub(super) sets: Sets,
-    pub(super) origins: Arc<Origins>,
-    pub(super) key: Arc<HostKey>,
+pub(crate) struct Runner<'a> {
+    pub(crate) host: &'a HostContext,
+    pub(crate) loaded: &'a PreviewConfigurator,
+    pub(crate) journal: Arc<Journal>,
+    pub(crate) client: Client,
+    pub(crate) config: Arc<ConfigOverlay>,
+    pub(crate) sets: Sets,
+    pub(crate) origins: Arc<Origins>,
+    pub(crate) key: Arc<HostKey>,
     kubernetes: Arc<DryRunKubernetes>,
     executor: Executor,
     metrics: Arc<Metrics>,
     publisher: Publisher,
+    /// The time that the handlers see.
+    pub(super) now: Timestamp,
     _events: mpsc::Receiver<HostEvent>,
 }
 
+/// The clients of a plan.
+pub(crate) struct Clients {
+    /// Sends the requests of the handlers.
+    pub(super) account: Client,
+    /// Reads the host's records.
+    pub(super) host: Client,
+    /// Looks up kinds.
+    pub(super) discovery: Client,
+}
+
+impl Clients {
+    pub(crate) fn live(host: &HostContext, account: &Client) -> Self {
+        Self {
+            account: account.clone(),
+            host: host.client.clone(),
+            discovery: host.client.clone(),
+        }
+    }
+}
+
 /// The reason why a run ends early.
-pub(super) enum StopReason {
+pub(crate) enum StopReason {
     /// The preview stopped, and a note in the journal explains why.
     Stopped,
-    Failed(Vec<String>),
+    /// The run fails, with these messages.
+    Failed(Box<Failure>, Vec<String>),
+    /// The host cannot plan the run.
+    Impossible(String),
 }
 
 impl StopReason {
-    pub(super) fn failed(error: impl ToString) -> Self {
-        Self::Failed(vec![error.to_string()])
+    pub(crate) fn failed(error: impl ToString) -> Self {
+        Self::Impossible(error.to_string())
     }
 }
 
 impl<'a> Runner<'a> {
-    pub(super) fn new(
+    pub(crate) fn new(
         host: &'a HostContext,
         loaded: &'a PreviewConfigurator,
-        client: &Client,
+        clients: &Clients,
+        now: Timestamp,
     ) -> Self {
+        let client = &clients.account;
         let configurator = &loaded.configurator;
         let journal = Arc::<Journal>::default();
         let kubernetes = Arc::new(DryRunKubernetes::new(client, journal.clone()));
@@ -124,10 +153,9 @@ impl<'a> Runner<'a> {
             host.requests.response_budget.clone(),
         );
         let key = Arc::new(host.stores.state_key.with_store(secrets.clone()));
-        let host_client = dry_run_client(&host.client);
         let origins = Origins::new(config.clone(), &configurator.uid);
         let inventories = InventoryStore::new(
-            host_client.clone(),
+            dry_run_client(&clients.host),
             config.clone(),
             key.clone(),
             configurator,
@@ -142,7 +170,7 @@ impl<'a> Runner<'a> {
         Self {
             sets: Sets::new(
                 inventories,
-                ServedKinds::new(host_client),
+                ServedKinds::new(dry_run_client(&clients.discovery)),
                 stores,
                 host.surroundings.clone(),
                 SetMetrics::default(),
@@ -158,15 +186,17 @@ impl<'a> Runner<'a> {
             kubernetes,
             metrics,
             publisher,
+            now,
             _events: events,
             origins,
         }
     }
 
-    pub(super) async fn run(&self, owner: &Owner) -> OwnerPreview {
+    pub(crate) async fn run(&self, owner: &Owner) -> OwnerPreview {
         let errors = match Box::pin(self.try_run(owner)).await {
             Ok(()) | Err(StopReason::Stopped) => Vec::new(),
-            Err(StopReason::Failed(errors)) => errors,
+            Err(StopReason::Failed(_, errors)) => errors,
+            Err(StopReason::Impossible(error)) => vec![error],
         };
         let redactor = Arc::new(self.journal.redactor());
         let (changes, notes) = self.journal.take();
@@ -185,6 +215,26 @@ impl<'a> Runner<'a> {
             move |redactor| redactor.pass(preview),
         );
         redacting.await.into_inner()
+    }
+
+    /// Plans an owner for a comparison with another revision.
+    pub(super) async fn rehearse(&self, owner: &Owner) -> Plan {
+        self.journal
+            .take_plan(match Box::pin(self.try_run(owner)).await {
+                Ok(()) => End::Complete,
+                Err(StopReason::Stopped | StopReason::Impossible(_)) => End::Incomplete,
+                Err(StopReason::Failed(failure, _)) if failure.fault.kind.is_outage() => {
+                    End::Outage
+                }
+                Err(StopReason::Failed(failure, _)) => End::Failed {
+                    kind: failure.fault.kind.name(),
+                    // The error of a handler has line numbers, which any edit moves.
+                    signature: match failure.request_name.as_str() {
+                        "" => String::new(),
+                        name => format!("{name} {}", failure.fault.message),
+                    },
+                },
+            })
     }
 
     async fn try_run(&self, owner: &Owner) -> Result<(), StopReason> {
@@ -233,7 +283,7 @@ impl<'a> Runner<'a> {
         if start.chain == Chain::Phases && configurator.machine.is_some() {
             return machine::preview(self, owner, start).await;
         }
-        let (mut run, step) = Run::start(start, self.host.clock.now());
+        let (mut run, step) = Run::start(start, self.now);
         self.drive(&mut run, step, owner).await?;
         if run.requeue_at().is_some() {
             self.journal
@@ -306,7 +356,7 @@ impl<'a> Runner<'a> {
     }
 
     /// Drives a run to completion or to its first failure.
-    pub(super) async fn drive(
+    pub(crate) async fn drive(
         &self,
         run: &mut Run,
         step: Step,
@@ -386,8 +436,8 @@ impl<'a> Runner<'a> {
             let recording = async {
                 self.journal.record(
                     ChangeAction::Update,
-                    object,
-                    fields,
+                    (Target::Other("status"), object),
+                    (fields, None),
                     Some(Approximation::Status),
                 )
             };
@@ -405,6 +455,7 @@ fn failure_reason(failure: &Failure, refusals: &[Fault]) -> StopReason {
             && !failure.fault.message.contains(&fault.message)
     });
     StopReason::Failed(
+        Box::new(failure.clone()),
         [&failure.fault]
             .into_iter()
             .chain(others)

@@ -1,0 +1,310 @@
+//! How a new module reaches the objects, and how far it has come.
+
+use kube::core::Duration;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The rollout strategy for a new module: all objects at once, or some objects first.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
+#[serde(rename_all = "camelCase")]
+pub struct RolloutSpec {
+    /// If set, the new module first handles only some of the objects.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub canary: Option<CanarySpec>,
+    /// If set, the hosts plan each new revision for every object before it runs. A revision is the module with `spec.parameters`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rehearse: Option<RehearseSpec>,
+    /// The revision that may proceed although its rehearsal holds it, as `status.rollout.revision` names it. `configurator rollout approve` sets it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub approved: Option<String>,
+    /// Raise this number to try a module again that the hosts have rolled back. `configurator rollout retry` raises it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub attempt: Option<u32>,
+}
+
+impl RolloutSpec {
+    /// Returns whether a new module handles all objects at once.
+    #[must_use]
+    pub const fn is_at_once(&self) -> bool {
+        self.canary.is_none() && self.rehearse.is_none()
+    }
+
+    /// Returns whether `status.rollout` leads the hosts through the stages.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_staged(&self) -> bool {
+        self.rehearse.is_some()
+            || self
+                .canary
+                .as_ref()
+                .is_some_and(|canary| !canary.steps.is_empty())
+    }
+
+    /// Returns the percentage of each step.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn steps(&self) -> &[u8] {
+        match &self.canary {
+            None => &[],
+            Some(canary) if canary.steps.is_empty() => std::slice::from_ref(&canary.percent),
+            Some(canary) => &canary.steps,
+        }
+    }
+}
+
+/// The settings of a canary, which is a new module that handles only some of the objects. The host later promotes the canary to all
+/// objects, or rolls it back.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq)]
+#[serde(rename_all = "camelCase")]
+pub struct CanarySpec {
+    /// The percentage of objects that the canary handles. The host selects the objects by a hash of their uids.
+    #[serde(default = "default_canary_percent")]
+    #[schemars(range(min = 1, max = 99))]
+    pub percent: u8,
+    /// Rising percentages, which replace `percent`. Each step lasts for `duration`, and until the sets of its objects are ready.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 20), inner(range(min = 1, max = 100)))]
+    pub steps: Vec<u8>,
+    /// The minimum time before the host promotes the canary.
+    #[serde(default = "default_canary_duration")]
+    #[serde(deserialize_with = "crate::duration::required")]
+    #[schemars(regex(pattern = crate::duration::PATTERN))]
+    pub duration: Duration,
+    /// The minimum number of finished runs before the host promotes the canary. In a machine, the host counts entries (invocations of
+    /// handlers) instead. If the canary handles fewer objects than this, one run per object is enough.
+    #[serde(default = "default_canary_runs")]
+    pub min_runs: u32,
+    /// The maximum percentage of faulty runs, such as runs whose handler returns an error. The host rolls back a canary that exceeds this
+    /// value.
+    #[serde(default = "default_canary_faults")]
+    #[schemars(range(max = 100))]
+    pub max_faults: u8,
+}
+
+impl Default for CanarySpec {
+    fn default() -> Self {
+        Self {
+            percent: default_canary_percent(),
+            steps: Vec::new(),
+            duration: default_canary_duration(),
+            min_runs: default_canary_runs(),
+            max_faults: default_canary_faults(),
+        }
+    }
+}
+
+/// The settings of a rehearsal, which plans a new revision for every object while the stable one keeps running.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
+#[serde(rename_all = "camelCase")]
+pub struct RehearseSpec {
+    /// The effects that hold the rollout until `approved` names the revision. `Update` includes `Restart`.
+    #[serde(default = "default_hold_on")]
+    pub hold_on: Vec<EffectSpec>,
+}
+
+impl Default for RehearseSpec {
+    fn default() -> Self {
+        Self {
+            hold_on: default_hold_on(),
+        }
+    }
+}
+
+/// What a new revision does to an object.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq)]
+pub enum EffectSpec {
+    /// It deletes something.
+    Delete,
+    /// It replaces the Pods of a workload.
+    Restart,
+    /// It changes something else.
+    Update,
+    /// It creates something.
+    Create,
+    /// Its plan ends early, for example at an endpoint or a command.
+    Unknown,
+    /// Its run fails.
+    Failure,
+}
+
+/// The progress of a new revision. All hosts follow it.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq, Eq)]
+#[serde(rename_all = "camelCase", default)]
+pub struct RolloutStatus {
+    /// The new revision. Without a rehearsal, this is the digest of the module.
+    pub revision: String,
+    /// The revision that it replaces.
+    pub from: String,
+    /// The value of `spec.module.rollout.attempt`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub attempt: Option<u32>,
+    /// The stage.
+    pub stage: StageStatus,
+    /// The number of the canary's step, from 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub step: Option<u8>,
+    /// What the rollout does or waits for.
+    pub message: String,
+    /// The result of the rehearsal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rehearsal: Option<RehearsalStatus>,
+    /// The uids of the objects that the canary handles beyond its percentage.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub added: Vec<String>,
+}
+
+/// The stage of a rollout.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum StageStatus {
+    /// The hosts plan the revision.
+    #[default]
+    Rehearsing,
+    /// The revision waits for its approval.
+    Held,
+    /// The revision handles some of the objects.
+    Canary,
+    /// The time of a step has passed, and an object is not ready.
+    Halted,
+    /// The revision handles all objects.
+    Promoted,
+}
+
+/// What a new revision would do, compared with the stable one.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq, Eq)]
+#[serde(rename_all = "camelCase", default)]
+pub struct RehearsalStatus {
+    /// The generation of the Configurator that the hosts have rehearsed.
+    pub generation: i64,
+    /// The time at which the rehearsal ended.
+    pub time: String,
+    /// The number of planned objects.
+    pub objects: u32,
+    /// The number of objects that stay as they are.
+    pub unchanged: u32,
+    /// The number of objects that fail alike on both revisions.
+    pub broken: u32,
+    /// The effects, the gravest first. An object can have several.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub effects: Vec<EffectStatus>,
+    /// The uids of changed objects. Each step of the canary takes one more of them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub witnesses: Vec<String>,
+}
+
+/// The objects on which a new revision has one effect.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
+#[serde(rename_all = "camelCase")]
+pub struct EffectStatus {
+    /// The effect.
+    pub effect: EffectSpec,
+    /// The kind of what is written, or the kind of fault.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub kind: String,
+    /// The number of watched objects.
+    pub objects: u32,
+    /// Up to three of the changed paths.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub paths: Vec<String>,
+    /// Up to three of the watched objects.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub examples: Vec<String>,
+}
+
+/// The objects of a canary on one of several hosts.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq, Eq)]
+#[serde(rename_all = "camelCase", default)]
+pub struct CohortStatus {
+    /// The revision and the step that the counts are about.
+    pub name: String,
+    /// The number of objects that do not fail on the stable module.
+    pub fit: u32,
+    /// The number of objects that the step waits for.
+    pub unready: u32,
+    /// One of those objects, and what it waits for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub example: Option<String>,
+    /// The number of objects that wait only for the promotion.
+    pub deferred: u32,
+    /// The uid of an object that the canary could add.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub spare: Option<String>,
+    /// True if that object does not fail on the stable module.
+    pub is_spare_fit: bool,
+}
+
+impl RehearsalStatus {
+    /// Returns one phrase for each group, such as `37 restart a StatefulSet`, with its effect if it has one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn phrases(&self) -> Vec<(String, Option<&EffectStatus>)> {
+        let mut phrases = vec![(format!("{} unchanged", self.unchanged), None)];
+        phrases.extend(
+            self.effects
+                .iter()
+                .map(|effect| (effect.phrase(), Some(effect))),
+        );
+        if self.broken > 0 {
+            phrases.push((format!("{} failing on both revisions", self.broken), None));
+        }
+        phrases
+    }
+
+    /// Returns all phrases in one line, each with its first path.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn summary(&self) -> String {
+        let phrases = self.phrases().into_iter().map(|(phrase, effect)| {
+            match effect.map(|effect| effect.paths.as_slice()) {
+                None | Some([]) => phrase,
+                Some([path]) => format!("{phrase} ({path})"),
+                Some([path, ..]) => format!("{phrase} ({path}, …)"),
+            }
+        });
+        Vec::from_iter(phrases).join("; ")
+    }
+}
+
+impl EffectStatus {
+    fn phrase(&self) -> String {
+        let Self { objects, kind, .. } = self;
+        let s = if *objects == 1 { "s" } else { "" };
+        let article = if kind.starts_with(['A', 'E', 'I', 'O', 'U']) {
+            "an"
+        } else {
+            "a"
+        };
+        match self.effect {
+            EffectSpec::Delete => format!("{objects} delete{s} {article} {kind}"),
+            EffectSpec::Restart => format!("{objects} restart{s} {article} {kind}"),
+            EffectSpec::Update => format!("{objects} update{s} {article} {kind}"),
+            EffectSpec::Create => format!("{objects} create{s} {article} {kind}"),
+            EffectSpec::Unknown => format!("{objects} unknown"),
+            EffectSpec::Failure => format!("{objects} fail{s} with {kind}"),
+        }
+    }
+}
+
+fn default_hold_on() -> Vec<EffectSpec> {
+    vec![
+        EffectSpec::Restart,
+        EffectSpec::Delete,
+        EffectSpec::Failure,
+        EffectSpec::Unknown,
+    ]
+}
+
+const fn default_canary_percent() -> u8 {
+    10
+}
+
+fn default_canary_duration() -> Duration {
+    std::time::Duration::from_secs(10 * 60).into()
+}
+
+const fn default_canary_runs() -> u32 {
+    20
+}
+
+const fn default_canary_faults() -> u8 {
+    5
+}

@@ -1,0 +1,301 @@
+//! Runs a step of a canary, collects what the hosts know about it, and acts on [the verdict](configurator_core::rollout::stage::Verdict).
+
+use configurator_core::canary::{CanaryPolicy, CanaryProgress};
+use configurator_core::count::counted;
+use configurator_core::rollout::stage::{Census, Evidence, Goal, Spare, Verdict};
+
+use super::candidate::Candidate;
+use crate::configurator::reconciler::Reconciler;
+use crate::resource::{CohortStatus, HostCanaryStatus, HostStatus, RolledBackStatus, StageStatus};
+use crate::rollout::canary::{self, Canary};
+use crate::rollout::hold;
+use crate::rollout::tally::MAX_NAMED;
+use crate::rollout::version::Identity;
+use crate::telemetry::observer::Notice;
+use crate::telemetry::report::WorkerReport;
+use crate::worker::WorkerHandle;
+
+/// Returns the rollback of a version, if another host has made one.
+pub(super) fn rollback_among(
+    others: &[HostStatus],
+    version: &Identity,
+) -> Option<RolledBackStatus> {
+    let mut all = others.iter().filter_map(|other| other.rolled_back.as_ref());
+    all.find(|rolled_back| version.is_rejected_by(rolled_back))
+        .cloned()
+}
+
+impl Reconciler {
+    /// Gives the canary the objects of its step, and reports on it. The leader also decides about it.
+    pub(super) fn run_canary(&mut self, others: &[HostStatus], is_leader: bool) {
+        self.enter_step();
+        self.try_suspects();
+        let (Some(candidate), Some(worker)) = (&self.rollouts.candidate, &self.worker) else {
+            return;
+        };
+        let Some((cohort, canary)) = &candidate.canary else {
+            return;
+        };
+        let (now, is_staged) = (self.host.clock.now(), candidate.spec().is_staged());
+        let local = local_status(candidate, worker, &self.observed.report);
+        let others = Vec::from_iter(others.iter().cloned().map(|mut other| {
+            // A host of 0.4.0 names no cohort, and knows no steps.
+            let is_current = |found: &HostCanaryStatus| {
+                (found.cohort.as_ref()).map_or(!is_staged, |found| *found.name == *cohort.name)
+            };
+            other.canary.take_if(|found| !is_current(found));
+            other
+        }));
+        let hosts = Vec::from_iter(
+            [&local]
+                .into_iter()
+                .chain(others.iter().filter_map(|other| other.canary.as_ref())),
+        );
+        let mut progress = canary::progress(&local, &others);
+        // The failing objects may belong to a host that has just left.
+        if !self.status_reporter.covers_all_shards(&others) {
+            progress.objects = None;
+        }
+        let own_hold = self
+            .observed
+            .report
+            .canary_health
+            .hold(canary.policy.max_faults)
+            .map(hold::condition);
+        let own_hold = own_hold.or_else(|| hold::of_suspects(worker.rollout.undecided()));
+        let held = hold::reason(own_hold.as_ref(), &others, progress);
+        let deadlock =
+            hold::deadlock(&local, worker.rollout.awaiting_promotion()).filter(|_| !is_staged);
+        let evidence = Evidence {
+            progress,
+            census: &hosts
+                .iter()
+                .map(|host| census_of(host))
+                .fold(Census::default(), Census::merge),
+            is_held: held.is_some(),
+            goal: match (is_staged, worker.configurator.machine.is_some()) {
+                (false, _) => Goal::Runs,
+                (true, false) => Goal::Readiness,
+                (true, true) => Goal::RunsAndReadiness,
+            },
+        };
+        let mut status = canary.status(progress, now);
+        status.awaits = awaits(canary, &evidence, held, now);
+        let is_deciding = is_leader && candidate.is_proposed(candidate.stage);
+        let verdict = is_deciding.then(|| evidence.verdict(&canary.policy, canary.started_at, now));
+        let is_over =
+            now >= canary.started_at.after(canary.policy.duration) && progress.objects.is_some();
+        let rejection = match verdict {
+            Some(Verdict::RollBack) => Some(rejection_for_faults(candidate, canary, progress, &hosts)),
+            Some(Verdict::Wait) if is_over && !is_staged => hold::deadlock_of_all(&local, deadlock.as_ref(), &others).map(|cause| format!(
+                "the canary {} cannot finish enough runs, because {cause}; new runs no longer use it. To give all objects this module, remove spec.module.rollout",
+                local.digest
+            )),
+            _ => None,
+        };
+        if let Some(message) = rejection {
+            return self.roll_back(candidate.identity.rejection(message));
+        }
+        let halt = format!(
+            "{} not ready: {}",
+            counted(evidence.census.unready, "object"),
+            evidence.census.example.as_deref().unwrap_or_default()
+        );
+        let current = (Some(status), Some(local), deadlock);
+        // The status names the hold, so it changes whenever the hold does.
+        let observed = &mut self.observed;
+        observed.canary_hold = own_hold;
+        if (
+            &observed.canary,
+            &observed.local_canary,
+            &observed.canary_deadlock,
+        ) != (&current.0, &current.1, &current.2)
+        {
+            (
+                observed.canary,
+                observed.local_canary,
+                observed.canary_deadlock,
+            ) = current;
+            self.status_reporter.schedule_write();
+        }
+        if let Some(verdict) = verdict {
+            self.act_on(verdict, &halt);
+        }
+    }
+
+    /// `halt` says what a halted step waits for.
+    fn act_on(&mut self, verdict: Verdict, halt: &str) {
+        let Some(candidate) = &mut self.rollouts.candidate else {
+            return;
+        };
+        candidate.propose(candidate.stage);
+        match verdict {
+            Verdict::Wait | Verdict::RollBack => {}
+            Verdict::Halt => {
+                let proposed = &mut candidate.proposed;
+                proposed.stage = StageStatus::Halted;
+                proposed.message = format!("{}, which has halted with {halt}", proposed.message);
+            }
+            Verdict::Add(uid) => {
+                candidate.proposed.added.push(uid);
+                candidate.proposed.added.sort_unstable();
+                self.enter_step();
+            }
+            Verdict::Pass if candidate.spec().is_staged() => candidate.propose_next(),
+            Verdict::Pass => self.promote(),
+        }
+    }
+
+    /// Starts the canary again if its objects change.
+    fn enter_step(&mut self) {
+        let (Some(candidate), Some(worker)) = (&mut self.rollouts.candidate, &mut self.worker)
+        else {
+            return;
+        };
+        let (Some(cohort), Some(policy)) = (
+            candidate.cohort(),
+            canary::policy(&candidate.basis.declared),
+        ) else {
+            return;
+        };
+        let fraction = cohort.fraction;
+        let policy = CanaryPolicy { fraction, ..policy };
+        let earlier = candidate
+            .canary
+            .as_ref()
+            .map(|(earlier, _)| earlier.fraction);
+        if let Some((_, running)) = candidate
+            .canary
+            .as_mut()
+            .filter(|(running, _)| *running == cohort)
+        {
+            return running.policy = policy;
+        }
+        worker.start_cohort(cohort.clone(), candidate.version.clone());
+        let canary = Canary {
+            candidate: candidate.version.module.clone(),
+            policy,
+            started_at: self.host.clock.now(),
+        };
+        candidate.canary = Some((cohort, canary));
+        if earlier != Some(fraction) {
+            let digest = candidate.identity.digest.clone();
+            self.announce(&Notice::CanaryStarted {
+                digest,
+                percent: fraction.percent(),
+            });
+        }
+    }
+}
+
+/// Returns the progress of the canary on this host. It has no counts until the worker has reported on the current cohort.
+fn local_status(
+    candidate: &Candidate,
+    worker: &WorkerHandle,
+    report: &WorkerReport,
+) -> HostCanaryStatus {
+    let reported = candidate.canary.as_ref().zip(report.census.as_deref());
+    let Some(((_, canary), (name, census))) =
+        reported.filter(|((cohort, _), (name, _))| cohort.name == *name)
+    else {
+        let name = candidate
+            .canary
+            .as_ref()
+            .map(|(cohort, _)| cohort.name.to_string())
+            .unwrap_or_default();
+        return HostCanaryStatus {
+            digest: candidate.identity.digest.clone(),
+            cohort: Some(CohortStatus {
+                name,
+                ..CohortStatus::default()
+            }),
+            ..HostCanaryStatus::default()
+        };
+    };
+    let is_staged = candidate.spec().is_staged();
+    HostCanaryStatus {
+        cohort: Some(CohortStatus {
+            name: name.to_string(),
+            fit: census.fit,
+            unready: if is_staged { census.unready } else { 0 },
+            example: census.example.clone().filter(|_| is_staged),
+            deferred: census.deferred,
+            spare: census.spare.as_ref().map(|spare| spare.uid.clone()),
+            is_spare_fit: census.spare.as_ref().is_some_and(|spare| spare.is_fit),
+        }),
+        faulty: worker.rollout.faulty(),
+        ..canary.host_status(
+            worker.rollout.canary_runs(&candidate.identity.digest),
+            report.canary.as_ref(),
+        )
+    }
+}
+
+fn census_of(host: &HostCanaryStatus) -> Census {
+    let Some(cohort) = host.cohort.clone() else {
+        return Census {
+            fit: host.objects.unwrap_or(0),
+            ..Census::default()
+        };
+    };
+    Census {
+        fit: cohort.fit,
+        unready: cohort.unready,
+        example: cohort.example,
+        deferred: cohort.deferred,
+        spare: cohort.spare.map(|uid| Spare {
+            uid,
+            is_fit: cohort.is_spare_fit,
+        }),
+    }
+}
+
+/// Describes all that the canary waits for. `held` is the reason of a host that delays it.
+fn awaits(
+    canary: &Canary,
+    evidence: &Evidence<'_>,
+    held: Option<String>,
+    now: configurator_core::time::Timestamp,
+) -> String {
+    let mut progress = evidence.progress;
+    if evidence.goal == Goal::Readiness {
+        progress.counts.runs = u32::MAX;
+    }
+    let unready = evidence.census.unready;
+    let parts = [
+        Some(canary.status(progress, now).awaits).filter(|part| !part.is_empty()),
+        match unready {
+            0 => (evidence.lacks_success() && canary.policy.has_enough_runs(progress))
+                .then(|| "for one object to succeed".to_owned()),
+            _ => Some(format!(
+                "for {} to become ready",
+                counted(unready, "object")
+            )),
+        },
+        held.map(|reason| format!("while {reason}")),
+    ];
+    Vec::from_iter(parts.into_iter().flatten()).join(", and ")
+}
+
+fn rejection_for_faults(
+    candidate: &Candidate,
+    canary: &Canary,
+    progress: CanaryProgress,
+    hosts: &[&HostCanaryStatus],
+) -> String {
+    let mut message = canary.rolled_back(progress.counts).message;
+    let faulty = Vec::from_iter(
+        hosts
+            .iter()
+            .flat_map(|host| &host.faulty)
+            .take(MAX_NAMED)
+            .map(String::as_str),
+    );
+    if !faulty.is_empty() {
+        message = format!("{message} ({})", faulty.join("; "));
+    }
+    format!(
+        "{message}. To try it again, run `configurator rollout retry {}`",
+        candidate.basis.declared.key()
+    )
+}

@@ -1,0 +1,185 @@
+//! Plans what a new revision would do differently from the stable one.
+//!
+//! Both plans of an object see the same cluster and the same time, so that only the revisions differ. Their calls have a low priority.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use configurator_core::document::Document;
+use configurator_core::handler::WatchEvent;
+use configurator_core::rollout::rehearsal::{Effect, End, Finding, Plan, Summary};
+use configurator_core::run::RunMember;
+use futures::{StreamExt as _, stream};
+use kube::Client;
+
+use super::owners::{Owner, OwnerFinder};
+use super::runner::{Clients, Runner};
+use super::{PreviewConfigurator, PreviewError};
+use crate::cluster::impersonation::acting_as;
+use crate::effects::dry_run::snapshot_client;
+use crate::host_context::HostContext;
+use crate::resource::{EffectSpec, EffectStatus, RehearsalStatus};
+
+/// The number of objects that the host plans concurrently. Each sends one request at a time.
+const CONCURRENCY: usize = 4;
+/// The delays before the host plans an object again during an outage. After the last, its effect is unknown.
+const RETRY_DELAYS: [Duration; 3] = [
+    Duration::from_secs(1),
+    Duration::from_secs(4),
+    Duration::from_secs(15),
+];
+/// The time after which the plan of one object counts as an outage.
+const TIMEOUT: Duration = Duration::from_secs(300);
+/// The maximum length of a path in the status, in characters.
+const MAX_PATH: usize = 200;
+
+/// The plans of one Configurator, as its account.
+pub(crate) struct Rehearsal {
+    host: Arc<HostContext>,
+    stable: PreviewConfigurator,
+    account: Client,
+    discovery: Client,
+}
+
+impl Rehearsal {
+    pub(crate) fn new(host: Arc<HostContext>, stable: PreviewConfigurator) -> Self {
+        Self {
+            account: acting_as(&host.client, stable.configurator.service_account.as_ref()),
+            discovery: snapshot_client(&host.client),
+            host,
+            stable,
+        }
+    }
+
+    /// Plans every object that is not being deleted. The result has a witness for each of the `steps`, as far as objects change.
+    pub(crate) async fn of_all(
+        &self,
+        new: &PreviewConfigurator,
+        steps: usize,
+    ) -> Result<RehearsalStatus, PreviewError> {
+        let finder = OwnerFinder {
+            loaded: new,
+            client: &self.account,
+            now: self.host.clock.now(),
+            is_restarted: false,
+        };
+        // Text is much smaller than a tree.
+        let as_text = |owner: Owner| {
+            let is_live = owner
+                .object
+                .pointer("/metadata/deletionTimestamp")
+                .is_none();
+            is_live.then(|| {
+                (
+                    owner.key().to_string(),
+                    owner.uid().to_owned(),
+                    Document::of(&owner.object),
+                )
+            })
+        };
+        let owners = finder.list_all(usize::MAX, as_text).await?;
+        let findings = stream::iter(owners).map(|(name, uid, object)| async move {
+            let finding = match object {
+                Ok(object) => {
+                    self.compare(new, &Owner::stored(object.to_value(), WatchEvent::Resync))
+                        .await
+                }
+                Err(_) => Finding::of(&lost(), &lost()),
+            };
+            (name, uid, finding)
+        });
+        let (mut findings, mut summary) =
+            (findings.buffer_unordered(CONCURRENCY), Summary::default());
+        while let Some((name, uid, finding)) = findings.next().await {
+            summary.add(&name, &uid, finding);
+        }
+        Ok(RehearsalStatus {
+            generation: new.configurator.generation,
+            time: self.host.clock.now().to_string(),
+            ..status_of(&summary, steps)
+        })
+    }
+
+    /// Returns whether the run of an object would fail on the stable revision, or `None` during an outage.
+    pub(crate) async fn fails_on_stable(&self, member: &RunMember) -> Option<bool> {
+        let owner = Owner::stored(member.object.to_value(), member.event);
+        let [plan] = self.plan([&self.stable], &owner).await;
+        match plan.end {
+            End::Outage => None,
+            end => Some(matches!(end, End::Failed { .. })),
+        }
+    }
+
+    async fn compare(&self, new: &PreviewConfigurator, owner: &Owner) -> Finding {
+        let mut delays = RETRY_DELAYS.into_iter();
+        loop {
+            let [stable, new] = self.plan([&self.stable, new], owner).await;
+            match delays
+                .next()
+                .filter(|_| [&stable.end, &new.end].contains(&&End::Outage))
+            {
+                Some(delay) => self.host.clock.sleep(delay).await,
+                None => return Finding::of(&stable, &new),
+            }
+        }
+    }
+
+    async fn plan<const N: usize>(
+        &self,
+        revisions: [&PreviewConfigurator; N],
+        owner: &Owner,
+    ) -> [Plan; N] {
+        let clients = Clients {
+            account: snapshot_client(&self.account),
+            host: snapshot_client(&self.host.client),
+            discovery: self.discovery.clone(),
+        };
+        let (now, mut plans) = (self.host.clock.now(), revisions.map(|_| lost()));
+        for (plan, revision) in plans.iter_mut().zip(revisions) {
+            let runner = Runner::new(&self.host, revision, &clients, now);
+            if let Ok(planned) = tokio::time::timeout(TIMEOUT, runner.rehearse(owner)).await {
+                *plan = planned;
+            }
+        }
+        plans
+    }
+}
+
+/// Returns a plan that says nothing.
+const fn lost() -> Plan {
+    Plan {
+        writes: Vec::new(),
+        end: End::Outage,
+        waits: false,
+    }
+}
+
+fn status_of(summary: &Summary, steps: usize) -> RehearsalStatus {
+    let effects = summary
+        .groups()
+        .into_iter()
+        .map(|(effect, kind, group)| EffectStatus {
+            effect: match effect {
+                Effect::Delete => EffectSpec::Delete,
+                Effect::Restart => EffectSpec::Restart,
+                Effect::Update => EffectSpec::Update,
+                Effect::Create => EffectSpec::Create,
+                Effect::Unknown => EffectSpec::Unknown,
+                Effect::Failure => EffectSpec::Failure,
+            },
+            kind: kind.to_owned(),
+            objects: group.objects,
+            paths: (group.paths.iter())
+                .map(|path| path.chars().take(MAX_PATH).collect())
+                .collect(),
+            examples: group.examples.iter().cloned().collect(),
+        });
+    RehearsalStatus {
+        objects: summary.objects,
+        unchanged: summary.unchanged,
+        broken: summary.broken,
+        effects: effects.collect(),
+        witnesses: summary.witnesses().take(steps).map(str::to_owned).collect(),
+        ..RehearsalStatus::default()
+    }
+}

@@ -1,0 +1,6 @@
+//! An upgrade of an operator: its parameters, its canary, its rehearsal and its steps.
+
+mod canaries;
+mod rehearsals;
+mod site;
+mod steps;

@@ -1,0 +1,132 @@
+//! A canary grows in steps, and stops at one that is not ready.
+
+use anyhow::Result;
+use configurator_console::queries::control;
+use configurator_host::objects::text;
+use serde_json::{Value, json};
+
+use super::site::{Site, digest_of, page, revision, web};
+use crate::everyday::promises::dice::Dice;
+
+fn in_steps() -> Value {
+    json!({"rehearse": {}, "canary": {"steps": [1, 2], "duration": "1m"}})
+}
+
+#[tokio::test(start_paused = true)]
+async fn each_object_restarts_once_in_its_step_whatever_happens_to_the_hosts() -> Result<()> {
+    for seed in configurator_tiers::seeds(2, 60) {
+        let dice = Dice::new(seed);
+        let mut site = Site::start(seed, dice.pick(&[1, 2]), &in_steps()).await?;
+        for number in 0..5 {
+            site.owner(
+                &format!("same{number}"),
+                &[json!([page("red")]), json!([page("red")])],
+            )
+            .await?;
+        }
+        site.owners(5, &[json!([web("web:1")]), json!([web("web:2")])])
+            .await?;
+        site.take_writes();
+        site.declare(&revision(dice.pick(&[1, 2]), 2, &in_steps()))
+            .await?;
+        let disturb = async |site: &mut Site| {
+            site.pass(dice.pick(&[0, 1, 2])).await?;
+            match dice.below(3) {
+                0 => site.restart(None).await,
+                1 if site.has_several_hosts() => site.replace_host().await,
+                _ => Ok(()),
+            }
+        };
+        disturb(&mut site).await?;
+        site.until("/rollout/stage", "Held").await?;
+        disturb(&mut site).await?;
+        assert_eq!(site.with("web:2").await?.len(), 0, "seed {seed}");
+        site.until("/rollout/stage", "Held").await?;
+        control::approve(&site.client(), &site.configurator().await?, None).await?;
+        for step in 1..=2 {
+            site.until("/rollout/step", step).await?;
+            disturb(&mut site).await?;
+            site.pass(15).await?;
+            let restarted = site.with("web:2").await?.len();
+            assert!(
+                (step..5).contains(&restarted),
+                "seed {seed}: {restarted} in step {step}"
+            );
+        }
+        site.until("/rollout/stage", "Promoted").await?;
+        disturb(&mut site).await?;
+        site.pass(20).await?;
+        assert_eq!(site.with("web:2").await?.len(), 5, "seed {seed}");
+        let writes = site.take_writes();
+        assert_eq!(
+            writes
+                .iter()
+                .filter(|write| write.contains("deployments"))
+                .count(),
+            5,
+            "seed {seed}: {writes:?}"
+        );
+        assert!(
+            site.condition("Ready").await?.starts_with("True Running"),
+            "seed {seed}"
+        );
+        site.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_broken_image_halts_the_first_step_until_a_revert() -> Result<()> {
+    for hosts in [1, 2] {
+        let rollout =
+            json!({"rehearse": {"holdOn": []}, "canary": {"steps": [1, 50], "duration": "20s"}});
+        let mut site = Site::start(10, hosts, &rollout).await?;
+        site.owners(5, &[json!([web("web:1")]), json!([web("broken")])])
+            .await?;
+        site.declare(&revision(2, 2, &rollout)).await?;
+        site.until("/rollout/stage", "Halted").await?;
+        site.restart(None).await?;
+        site.pass(60).await?;
+        let (broken, ready) = (site.with("broken").await?, site.condition("Ready").await?);
+        assert_eq!(broken.len(), 1);
+        let object = format!(
+            "halted with 1 object not ready: shop/{}: ",
+            broken.first().unwrap()
+        );
+        assert!(
+            ready.starts_with("False RolloutHalted")
+                && ready.contains(&object)
+                && ready.contains("Deployment"),
+            "{ready}"
+        );
+        site.declare(&revision(1, 1, &rollout)).await?;
+        site.until("/rollout", Value::Null).await?;
+        site.pass(10).await?;
+        assert_eq!(site.with("web:1").await?.len(), 5);
+        site.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_step_passes_a_set_that_was_broken_before_or_awaits_the_promotion() -> Result<()> {
+    let rollout = json!({"canary": {"steps": [100], "duration": "10s"}});
+    let site = Site::start(11, 1, &rollout).await?;
+    let mut recreated = web("web:1");
+    recreated["recreate"] = json!(true);
+    recreated["object"]["spec"]["selector"]["matchLabels"] = json!({"app": "new"});
+    recreated["object"]["spec"]["template"]["metadata"]["labels"] = json!({"app": "new"});
+    site.owner("tenant", &[json!([web("broken")]), json!([web("broken")])])
+        .await?;
+    site.owners(1, &[json!([web("web:1")]), json!([recreated])])
+        .await?;
+    site.declare(&revision(2, 2, &rollout)).await?;
+    site.until("/moduleDigest", digest_of(2)).await?;
+    site.pass(20).await?;
+    let all = site.all(crate::everyday::DEPLOYMENT).await?;
+    assert_eq!(
+        text(&all["a0-web"], "/spec/selector/matchLabels/app"),
+        "new"
+    );
+    site.stop().await
+}
