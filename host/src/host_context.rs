@@ -1,5 +1,6 @@
 //! The clients, stores and settings that all Configurators of a host share.
 
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -53,7 +54,7 @@ pub(crate) struct HostContext {
     pub(crate) informers: Informers,
     /// The recent changes of busy objects, which show loops between Configurators.
     pub(crate) lineage: crate::cache::own_writes::SharedLineage,
-    pub(crate) stable_parameters: crate::rollout::version::StableParameters,
+    pub(crate) stable_parameters: StableParameters,
     pub(crate) volatile: Volatile,
     pub(crate) seed: u64,
     /// `None` if the host serves no webhooks.
@@ -125,6 +126,29 @@ pub(crate) struct Settings {
     pub(crate) detects_restores: bool,
     /// The Configurators that this host runs.
     pub(crate) scope: HostScope,
+}
+
+/// A value of `spec.parameters`.
+type Parameters = Arc<BTreeMap<String, serde_json::Value>>;
+
+/// The digest and the parameters of each Configurator's stable version on this host, by uid. Plans need them.
+#[derive(Default)]
+pub(crate) struct StableParameters(parking_lot::Mutex<HashMap<String, (String, Parameters)>>);
+
+impl StableParameters {
+    pub(crate) fn set(&self, uid: &str, stable: Option<(String, Parameters)>) {
+        match stable {
+            Some(stable) => self.0.lock().insert(uid.to_owned(), stable),
+            None => self.0.lock().remove(uid),
+        };
+    }
+
+    /// Returns the parameters, if the stable version has this module.
+    pub(crate) fn of(&self, uid: &str, digest: &str) -> Option<Parameters> {
+        let all = self.0.lock();
+        let (_, inline) = all.get(uid).filter(|(stable, _)| stable == digest)?;
+        Some(inline.clone())
+    }
 }
 
 impl HostContext {

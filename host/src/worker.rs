@@ -159,7 +159,6 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         cleaning: Cleaning::default(),
         failures: Failures::default(),
         holds: holds::Holds::default(),
-        unready_before: BTreeSet::new(),
         predecessors: predecessors::Predecessors::default(),
         remains: remains::Remains::default(),
         long_calls: long_calls::LongCalls::default(),
@@ -216,8 +215,6 @@ struct Worker {
     cleaning: Cleaning,
     failures: Failures,
     holds: holds::Holds,
-    /// The uids of the canary's objects that have not been ready since before it took them.
-    unready_before: BTreeSet<String>,
     predecessors: predecessors::Predecessors,
     remains: remains::Remains,
     reporting: Reporting,
@@ -346,7 +343,6 @@ impl Worker {
     fn on_module_change(&mut self, change: ModuleChange) {
         let now = self.now();
         let (changed, canary) = change.apply(&self.parts.context.rollout);
-        self.note_unready_newcomers(canary.as_ref());
         let has_deferred_deletions = self.parts.context.sets.is_some() && canary.is_none();
         self.queue.set_cohort(canary, now);
         self.record_stable_failures();

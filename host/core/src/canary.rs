@@ -72,6 +72,8 @@ pub struct Cohort {
     pub added: Arc<[String]>,
     /// A text that tells reports about this canary and these objects from earlier ones.
     pub name: Arc<str>,
+    /// The start of the step, if the rollout has stages.
+    pub since: Option<Timestamp>,
 }
 
 impl Cohort {
@@ -88,6 +90,7 @@ impl From<Fraction> for Cohort {
             fraction,
             added: Arc::default(),
             name: Arc::default(),
+            since: None,
         }
     }
 }

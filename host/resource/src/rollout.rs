@@ -143,6 +143,9 @@ pub struct RolloutStatus {
     /// The number of the canary's step, from 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub step: Option<u8>,
+    /// The time at which that step began.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since: Option<String>,
     /// What the rollout does or waits for.
     pub message: String,
     /// The result of the rehearsal.
@@ -216,6 +219,9 @@ pub struct EffectStatus {
 pub struct CohortStatus {
     /// The revision and the step that the counts are about.
     pub name: String,
+    /// The shards whose objects the host has counted.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub shards: Vec<u16>,
     /// The number of objects that do not fail on the stable module.
     pub fit: u32,
     /// The number of objects that the step waits for.

@@ -2,14 +2,13 @@
 //!
 //! Only `spec.parameters` belong to a version. Those from ConfigMaps and Secrets are always the newest.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use configurator_core::digest::digest_of;
 use configurator_core::document::Document;
 use configurator_core::module::RunModule;
 use configurator_guest::module::Module;
-use parking_lot::Mutex;
 use serde_json::{Map, Value, json};
 
 use crate::resource::{Configurator, RolledBackStatus};
@@ -131,25 +130,5 @@ impl Identity {
             revision: self.revision.clone(),
             attempt: self.attempt,
         }
-    }
-}
-
-/// The digest and the parameters of each Configurator's stable version on this host, by uid. Plans need them.
-#[derive(Default)]
-pub(crate) struct StableParameters(Mutex<HashMap<String, (String, Inline)>>);
-
-impl StableParameters {
-    pub(crate) fn set(&self, uid: &str, stable: Option<(String, Inline)>) {
-        match stable {
-            Some(stable) => self.0.lock().insert(uid.to_owned(), stable),
-            None => self.0.lock().remove(uid),
-        };
-    }
-
-    /// Returns the parameters, if the stable version has this module.
-    pub(crate) fn of(&self, uid: &str, digest: &str) -> Option<Inline> {
-        let all = self.0.lock();
-        let (_, inline) = all.get(uid).filter(|(stable, _)| stable == digest)?;
-        Some(inline.clone())
     }
 }

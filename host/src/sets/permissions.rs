@@ -64,7 +64,7 @@ pub(super) fn check_entries(run: &Run, desired: &CompiledSet) -> Result<(), Faul
 }
 
 /// Returns the members without an entry that lack one of the same verbs, each with the reason and the missing rule. The host reads, watches
-/// and marks a member before it deletes it.
+/// and marks a member before it deletes it. Without `desired`, a member that had an entry counts only if no rule lets the host write it.
 ///
 /// # Errors
 /// Fails if no rule could allow a member.
@@ -77,7 +77,7 @@ pub(super) async fn leftovers(
     let mut leftovers = BTreeMap::new();
     // `kinds` does not cache missing kinds, so remember them here to avoid one lookup per member.
     let mut unavailable = HashSet::new();
-    for (key, _) in members.inventory() {
+    for (key, member) in members.inventory() {
         let mut review = Review::new(run);
         match key {
             _ if desired.is_some_and(|desired| desired.entry_of(key).is_some()) => {}
@@ -90,7 +90,11 @@ pub(super) async fn leftovers(
             }
             _ => review.check(key, None, None)?,
         }
-        if let Some(denial) = review.first_denial {
+        let lacks = |verb| review.missing.values().any(|verbs| verbs.contains(verb));
+        let is_dropped = desired.is_some()
+            || member.removed_in.is_some()
+            || lacks("delete") && (lacks("apply") || lacks("create"));
+        if let Some(denial) = review.first_denial.filter(|_| is_dropped) {
             let rule = format_rules(&review.missing).replace("\n- ", " ");
             let reason = format!(
                 "{denial}. It stays until `manages` has its kind again, or spec.capabilities has {rule}"

@@ -7,6 +7,7 @@ use configurator_core::graph::entry::OnExisting;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{Health, Presence, RejectionKind};
 use configurator_core::graph::plan::Action;
+use configurator_core::graph::standing::Rollout;
 use configurator_core::request::PropagationPolicy;
 
 use super::actions::{ActionOutcome, MemberActions, PreparedAction, PreparedStep};
@@ -164,6 +165,12 @@ fn end_waits(set: &mut LiveSet, written: &HashSet<MemberKey>, journal: &Journal)
     let keys: Vec<MemberKey> = set.members.iter().map(|(key, _)| key.clone()).collect();
     let mut has_waited = false;
     for key in keys {
+        // The prunes follow once the old Pods have gone.
+        has_waited |= set.members.change_standing(&key, |standing| {
+            standing
+                .rollout
+                .take_if(|rollout| *rollout == Rollout::Open);
+        });
         let on_existing = set
             .desired
             .as_ref()

@@ -548,6 +548,12 @@ impl Sets {
         State::parse(self.state().sets.get(uid)?.counts.as_ref()?.state)
     }
 
+    /// Returns when a set has lost its readiness, according to that status.
+    pub(crate) fn unready_since(&self, uid: &str) -> Option<Timestamp> {
+        let seconds = self.state().sets.get(uid)?.counts.as_ref()?.unready_since?;
+        Some(Timestamp::from_millis(seconds.saturating_mul(1000)))
+    }
+
     /// Updates the metrics of a set.
     pub(super) fn count(&self, uid: &str, counts: SetCounts) {
         let mut state = self.state();

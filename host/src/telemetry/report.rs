@@ -121,6 +121,16 @@ pub const MAX_LISTED: usize = 50;
 /// The kind of failure, and the reason of the Event, for an object that the host holds after a restore.
 pub(crate) const RESTORED: &str = "Restored";
 
+/// What a worker knows about the objects of a canary.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CohortReport {
+    pub(crate) name: std::sync::Arc<str>,
+    /// The shards whose objects it has counted.
+    pub(crate) shards: Vec<u16>,
+    pub(crate) census: configurator_core::rollout::stage::Census,
+}
+
 /// The status report of a worker.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct WorkerReport {
@@ -141,14 +151,9 @@ pub struct WorkerReport {
     /// How the objects do during a canary.
     #[doc(hidden)]
     pub canary_health: configurator_core::canary::health::CanaryHealth,
-    /// The name of the canary's cohort, and the state of its objects.
+    /// The state of the canary's objects.
     #[doc(hidden)]
-    pub census: Option<
-        Box<(
-            std::sync::Arc<str>,
-            configurator_core::rollout::stage::Census,
-        )>,
-    >,
+    pub cohort: Option<Box<CohortReport>>,
     /// The objects that have failed permanently, oldest first.
     pub failures: Vec<FailureStatus>,
     /// The objects whose last attempt failed, and that have attempts left.

@@ -1,6 +1,6 @@
 //! Says how the objects of a canary do, so that the hosts can decide about its next step.
 
-use std::sync::Arc;
+use std::time::Duration;
 
 use configurator_core::canary::Cohort;
 use configurator_core::queue::CohortObject;
@@ -9,38 +9,26 @@ use configurator_core::rollout::stage::Census;
 use super::Worker;
 use crate::rollout::tally::describe;
 use crate::sets::readiness::Readiness;
+use crate::telemetry::report::CohortReport;
+
+/// The time before a step for which a set must have been unready, so that the step cannot be the cause. It covers the skew of clocks.
+const MARGIN: Duration = Duration::from_secs(30);
 
 impl Worker {
-    /// Remembers the objects that are about to join the canary, and are not ready on the stable version. An object that the hosts have
-    /// added must prove the canary, so nothing excuses it.
-    pub(super) fn note_unready_newcomers(&mut self, cohort: Option<&Cohort>) {
-        let Some(cohort) = cohort else {
-            return self.unready_before.clear();
-        };
-        let newcomers = self.queue.cohort_objects().filter(|object| {
-            !object.is_inside
-                && cohort.contains(object.uid)
-                && (object.is_paused || self.set_readiness(object.uid) != Readiness::Ready)
-        });
-        let newcomers = Vec::from_iter(newcomers.map(|object| object.uid.to_owned()));
-        self.unready_before.extend(newcomers);
-        for uid in cohort.added.iter() {
-            self.unready_before.remove(uid);
-        }
-    }
-
-    /// Returns the name of the cohort, and its census.
-    pub(super) fn census(&mut self) -> Option<(Arc<str>, Census)> {
-        let name = self.queue.cohort()?.name.clone();
-        let (mut census, mut recovered) = (Census::default(), Vec::new());
+    /// Returns `None` without a canary, and until the worker knows all objects of its shards.
+    pub(super) fn census(&self, is_idle: bool) -> Option<Box<CohortReport>> {
+        let cohort = self
+            .queue
+            .cohort()
+            .filter(|_| is_idle || self.listing.is_complete())?;
+        let mut census = Census::default();
         for object in self
             .queue
             .cohort_objects()
             .filter(|object| object.is_inside && !object.is_broken)
         {
-            let is_excused = self.unready_before.contains(object.uid);
             match self.readiness(object) {
-                Readiness::Unready(_) if is_excused => continue,
+                Readiness::Unready(_) if self.was_unready(cohort, object.uid) => continue,
                 Readiness::Unready(reason) => {
                     census.unready += 1;
                     census
@@ -48,30 +36,38 @@ impl Worker {
                         .get_or_insert_with(|| describe(object.key, &reason));
                 }
                 Readiness::Deferred => census.deferred += 1,
-                Readiness::Ready => recovered.extend(is_excused.then(|| object.uid.to_owned())),
+                Readiness::Ready => {}
             }
             census.fit += 1;
-        }
-        for uid in recovered {
-            self.unready_before.remove(&uid);
         }
         if census.fit == 0 {
             census.spare = self.queue.spare();
         }
-        Some((name, census))
+        Some(Box::new(CohortReport {
+            name: cohort.name.clone(),
+            shards: self.held_shards.iter().copied().collect(),
+            census,
+        }))
+    }
+
+    /// Returns whether a set has not been ready since before the step. An object that the hosts have added must prove the canary, so nothing
+    /// excuses it.
+    fn was_unready(&self, cohort: &Cohort, uid: &str) -> bool {
+        let since = (self.parts.context.sets.as_ref()).and_then(|sets| sets.unready_since(uid));
+        since
+            .zip(cohort.since)
+            .is_some_and(|(since, step)| since.after(MARGIN) < step)
+            && !cohort.added.iter().any(|added| added == uid)
     }
 
     fn readiness(&self, object: CohortObject<'_>) -> Readiness {
-        let unready = |reason: &str| Readiness::Unready(reason.to_owned());
-        match self.set_readiness(object.uid) {
+        let (sets, unready) = (self.parts.context.sets.as_ref(), |reason: &str| {
+            Readiness::Unready(reason.to_owned())
+        });
+        match sets.map_or(Readiness::Ready, |sets| sets.readiness(object.uid)) {
             Readiness::Ready if object.is_failing => unready("its last run has failed"),
             Readiness::Ready if object.awaits_run => unready("its run has not finished"),
             of_set => of_set,
         }
-    }
-
-    fn set_readiness(&self, uid: &str) -> Readiness {
-        let sets = self.parts.context.sets.as_ref();
-        sets.map_or(Readiness::Ready, |sets| sets.readiness(uid))
     }
 }

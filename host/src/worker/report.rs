@@ -105,7 +105,6 @@ impl Worker {
         // A host without shards is idle, because other hosts handle all objects. So is a Configurator with only webhooks.
         let is_idle = self.parts.claim.is_some() && self.held_shards.is_empty()
             || !self.parts.configurator.has_runs();
-        let census = self.census().map(Box::new);
         let mut counts = self.queue.counts();
         let held = self.held().count();
         counts.objects += held;
@@ -118,7 +117,7 @@ impl Worker {
         let looping = self.looping();
         self.parts.context.observer.on_report(&|| self.traces());
         let report = WorkerReport {
-            census,
+            cohort: self.census(is_idle),
             canary: self.canary(is_idle),
             canary_health: self.queue.canary_health(),
             is_listed: self.listing.is_listed() || is_idle,

@@ -118,7 +118,7 @@ fn additional_modules_are_checked_like_the_main_one() -> Result<()> {
     check(
         "extra.wasm",
         "extra.wasm, rollout: {canary: {}}",
-        expect!["spec.modules.extra.rollout: only spec.module can have a canary"],
+        expect!["spec.modules.extra.rollout: only spec.module can have a canary or a rehearsal"],
     )?;
     check(
         "file: extra.wasm",

@@ -225,6 +225,7 @@ fn only_the_listed_files_read_without_the_shared_limits_and_decoder() {
             host/background/src/memory.rs
             host/background/src/platform.rs
             host/build/src/tool.rs
+            host/cli/src/admin/pod.rs
             host/cli/src/registry.rs
             host/cluster/src/login/exec.rs
             host/core/src/document/yaml_safe.rs
@@ -321,7 +322,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/src/configurator/reconciler/remaining_cleanups.rs
             host/src/configurator/status/obstacles.rs
             host/src/effects/executor/graph.rs
-            host/src/preview/runner.rs
+            host/src/planner/runner.rs
             host/src/recording/scenario.rs
             host/src/records/partitions/records.rs
             host/src/reseal.rs

@@ -3234,6 +3234,14 @@ spec:
                               default: ""
                               description: The revision and the step that the counts are about.
                               type: string
+                            shards:
+                              description: The shards whose objects the host has counted.
+                              items:
+                                format: int64
+                                maximum: 65535.0
+                                minimum: 0.0
+                                type: integer
+                              type: array
                             spare:
                               description: The uid of an object that the canary could add.
                               nullable: true
@@ -3822,6 +3830,10 @@ spec:
                   revision:
                     default: ""
                     description: The new revision. Without a rehearsal, this is the digest of the module.
+                    type: string
+                  since:
+                    description: The time at which that step began.
+                    nullable: true
                     type: string
                   stage:
                     default: Rehearsing
@@ -7095,6 +7107,14 @@ spec:
                               default: ""
                               description: The revision and the step that the counts are about.
                               type: string
+                            shards:
+                              description: The shards whose objects the host has counted.
+                              items:
+                                format: int64
+                                maximum: 65535.0
+                                minimum: 0.0
+                                type: integer
+                              type: array
                             spare:
                               description: The uid of an object that the canary could add.
                               nullable: true
@@ -7683,6 +7703,10 @@ spec:
                   revision:
                     default: ""
                     description: The new revision. Without a rehearsal, this is the digest of the module.
+                    type: string
+                  since:
+                    description: The time at which that step began.
+                    nullable: true
                     type: string
                   stage:
                     default: Rehearsing

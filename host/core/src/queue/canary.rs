@@ -32,8 +32,6 @@ pub struct CohortObject<'a> {
     pub is_broken: bool,
     /// True if its last attempt has failed.
     pub is_failing: bool,
-    /// True if its run waits for something.
-    pub is_paused: bool,
     /// True if its first run on the canary is due or in progress.
     pub awaits_run: bool,
 }
@@ -57,7 +55,6 @@ impl<R> Queue<R> {
                 is_inside: live.is_canary,
                 is_broken: live.health.is_broken(),
                 is_failing: live.health.is_failing(),
-                is_paused: matches!(state.work, Work::Paused(_)),
                 awaits_run: live.awaits_canary_run
                     && (state.work != Work::Idle || live.pending.is_some()),
             })

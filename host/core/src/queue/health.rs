@@ -1,7 +1,7 @@
 //! Compares how each object does on a canary with how it did on the stable module.
 
 use super::Queue;
-use super::object_state::Work;
+use super::object_state::{LiveObject, Work};
 use crate::canary::health::{CanaryHealth, Symptom};
 use crate::request::ObjectRef;
 
@@ -9,6 +9,8 @@ use crate::request::ObjectRef;
 #[derive(Debug, Default)]
 pub(super) struct Health {
     latest: Latest,
+    /// True if the object has changed since its last success.
+    pub(super) is_edited: bool,
     /// The failure on the stable module, unless the object has succeeded since.
     stable_failure: Option<Box<Symptom>>,
 }
@@ -47,7 +49,10 @@ impl<R> Queue<R> {
         };
         let health = &mut live.health;
         let Some(symptom) = symptom else {
-            (health.latest, health.stable_failure) = (Latest::Healthy, None);
+            *health = Health {
+                latest: Latest::Healthy,
+                ..Health::default()
+            };
             return;
         };
         if !live.is_canary {
@@ -61,19 +66,20 @@ impl<R> Queue<R> {
         };
     }
 
-    /// Records that the stable module would fail too, where the canary has this symptom. Returns false if the object has recovered.
+    /// Records that the stable module would fail too, where the canary has this symptom. Returns false if the object has recovered, or if it
+    /// has worked as it is, because the canary may then have broken what it needs.
     #[doc(hidden)]
     pub fn excuse(&mut self, key: &ObjectRef, uid: &str, symptom: Symptom) -> bool {
-        let live = self
-            .live_mut(key)
-            .filter(|live| live.uid == uid && live.health.is_failing());
-        live.map(|live| {
-            live.health = Health {
-                latest: Latest::Broken,
-                stable_failure: Some(Box::new(symptom)),
-            }
-        })
-        .is_some()
+        let Some(LiveObject { health, .. }) = self.live_mut(key).filter(|live| live.uid == uid)
+        else {
+            return false;
+        };
+        let is_excused =
+            health.is_failing() && (health.latest != Latest::Regressed || health.is_edited);
+        if is_excused {
+            (health.latest, health.stable_failure) = (Latest::Broken, Some(Box::new(symptom)));
+        }
+        is_excused
     }
 
     /// Returns the uids of the canary's objects that failed on the stable module, with their symptoms.

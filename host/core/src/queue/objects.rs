@@ -300,6 +300,7 @@ impl<R> Queue<R> {
             Some(live) => {
                 if live.content != observed.content {
                     live.retry_state = RetryState::default();
+                    live.health.is_edited = true;
                 }
                 live.awaited
                     .take_if(|awaited| observed.version.is_none_or(|seen| seen >= awaited.version));

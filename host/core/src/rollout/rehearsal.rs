@@ -272,9 +272,11 @@ fn keep_first(all: &mut BTreeSet<String>, added: impl IntoIterator<Item = String
 mod tests {
     use super::*;
 
+    type Fields<'a> = &'a [(&'a str, &'a str)];
+
     const IMAGE: &str = "/spec/template/spec/containers/0/image";
 
-    fn plan(writes: &[(Verb, &str, &[(&str, &str)])], end: End) -> Plan {
+    fn plan(writes: &[(Verb, &str, Fields<'_>)], end: End) -> Plan {
         let writes = writes.iter().map(|(verb, kind, fields)| Write {
             verb: *verb,
             kind: (*kind).into(),

@@ -115,7 +115,12 @@ impl Reconciler {
         if choice.start == Start::Rejected {
             return;
         }
-        let mut candidate = Box::new(Candidate::new(choice, basis, &self.rollouts));
+        let mut candidate = Box::new(Candidate::new(
+            choice,
+            basis,
+            &self.rollouts,
+            self.host.clock.now(),
+        ));
         if let Some(earlier) = earlier {
             candidate.continue_from(*earlier, is_same);
         }

@@ -1,8 +1,11 @@
 //! Runs a step of a canary, collects what the hosts know about it, and acts on [the verdict](configurator_core::rollout::stage::Verdict).
 
+use std::collections::BTreeSet;
+
 use configurator_core::canary::{CanaryPolicy, CanaryProgress};
 use configurator_core::count::counted;
 use configurator_core::rollout::stage::{Census, Evidence, Goal, Spare, Verdict};
+use configurator_core::time::Timestamp;
 
 use super::candidate::Candidate;
 use crate::configurator::reconciler::Reconciler;
@@ -12,7 +15,7 @@ use crate::rollout::hold;
 use crate::rollout::tally::MAX_NAMED;
 use crate::rollout::version::Identity;
 use crate::telemetry::observer::Notice;
-use crate::telemetry::report::WorkerReport;
+use crate::telemetry::report::{CohortReport, WorkerReport};
 use crate::worker::WorkerHandle;
 
 /// Returns the rollback of a version, if another host has made one.
@@ -53,7 +56,8 @@ impl Reconciler {
         );
         let mut progress = canary::progress(&local, &others);
         // The failing objects may belong to a host that has just left.
-        if !self.status_reporter.covers_all_shards(&others) {
+        if !self.status_reporter.covers_all_shards(&others) || !self.has_counted_all_shards(&hosts)
+        {
             progress.objects = None;
         }
         let own_hold = self
@@ -123,6 +127,18 @@ impl Reconciler {
         }
     }
 
+    /// Returns false while the objects of a shard are on their way to another host. Hosts of 0.4.0 do not say what they have counted.
+    fn has_counted_all_shards(&self, hosts: &[&HostCanaryStatus]) -> bool {
+        let counted = hosts.iter().map(|host| Some(&host.cohort.as_ref()?.shards));
+        let counted = counted
+            .collect::<Option<Vec<&Vec<u16>>>>()
+            .zip(self.host.shards.as_ref());
+        counted.is_none_or(|(counted, shards)| {
+            BTreeSet::from_iter(counted.into_iter().flatten()).len()
+                >= usize::from(shards.shard_count())
+        })
+    }
+
     /// `halt` says what a halted step waits for.
     fn act_on(&mut self, verdict: Verdict, halt: &str) {
         let Some(candidate) = &mut self.rollouts.candidate else {
@@ -141,7 +157,9 @@ impl Reconciler {
                 candidate.proposed.added.sort_unstable();
                 self.enter_step();
             }
-            Verdict::Pass if candidate.spec().is_staged() => candidate.propose_next(),
+            Verdict::Pass if candidate.spec().is_staged() => {
+                candidate.propose_next(self.host.clock.now())
+            }
             Verdict::Pass => self.promote(),
         }
     }
@@ -194,9 +212,15 @@ fn local_status(
     worker: &WorkerHandle,
     report: &WorkerReport,
 ) -> HostCanaryStatus {
-    let reported = candidate.canary.as_ref().zip(report.census.as_deref());
-    let Some(((_, canary), (name, census))) =
-        reported.filter(|((cohort, _), (name, _))| cohort.name == *name)
+    let reported = candidate.canary.as_ref().zip(report.cohort.as_deref());
+    let Some((
+        (_, canary),
+        CohortReport {
+            name,
+            shards,
+            census,
+        },
+    )) = reported.filter(|((cohort, _), report)| cohort.name == report.name)
     else {
         let name = candidate
             .canary
@@ -216,6 +240,7 @@ fn local_status(
     HostCanaryStatus {
         cohort: Some(CohortStatus {
             name: name.to_string(),
+            shards: shards.clone(),
             fit: census.fit,
             unready: if is_staged { census.unready } else { 0 },
             example: census.example.clone().filter(|_| is_staged),
@@ -255,7 +280,7 @@ fn awaits(
     canary: &Canary,
     evidence: &Evidence<'_>,
     held: Option<String>,
-    now: configurator_core::time::Timestamp,
+    now: Timestamp,
 ) -> String {
     let mut progress = evidence.progress;
     if evidence.goal == Goal::Readiness {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use configurator_core::canary::{Cohort, Fraction};
 use configurator_core::rollout::stage::Stage;
+use configurator_core::time::Timestamp;
 
 use super::Rollouts;
 use super::plans::Basis;
@@ -20,6 +21,8 @@ pub(in crate::configurator::reconciler) struct Candidate {
     pub(super) proposed: RolloutStatus,
     /// The stage that this host has entered.
     pub(super) stage: Stage,
+    /// The start of that stage, as the API has stored it.
+    since: Option<Timestamp>,
     /// What the worker runs in a step.
     pub(super) canary: Option<(Cohort, Canary)>,
 }
@@ -37,7 +40,12 @@ fn stage_of(status: &RolloutStatus) -> Stage {
 }
 
 impl Candidate {
-    pub(super) fn new(choice: Choice, basis: Arc<Basis>, rollouts: &Rollouts) -> Self {
+    pub(super) fn new(
+        choice: Choice,
+        basis: Arc<Basis>,
+        rollouts: &Rollouts,
+        now: Timestamp,
+    ) -> Self {
         let mut candidate = Self {
             proposed: (rollouts.stored_for(&choice.rollout))
                 .map_or(choice.rollout, |stored| *stored),
@@ -45,12 +53,13 @@ impl Candidate {
             version: choice.loaded,
             basis,
             stage: Stage::Pending,
+            since: None,
             canary: None,
         };
         // Every host knows the first step of a rollout without a rehearsal.
         if candidate.spec().rehearse.is_none() && candidate.is_proposed(Stage::Pending) {
+            candidate.propose_next(now);
             candidate.stage = Stage::Step(1);
-            candidate.propose(Stage::Step(1));
         }
         candidate
     }
@@ -59,6 +68,7 @@ impl Candidate {
     pub(super) fn continue_from(&mut self, earlier: Self, has_same_worker: bool) {
         if is_same_rollout(&self.proposed, &earlier.proposed) {
             self.stage = self.stage.max(earlier.stage);
+            self.since = earlier.since;
             self.canary = earlier.canary.filter(|_| has_same_worker);
             if stage_of(&earlier.proposed) >= stage_of(&self.proposed) {
                 self.proposed = earlier.proposed;
@@ -84,6 +94,9 @@ impl Candidate {
             added.sort_unstable();
             added.dedup();
             let stage = stage_of(&stored);
+            if stage >= self.stage && self.spec().is_staged() {
+                self.since = stored.since.as_ref().and_then(|since| since.parse().ok());
+            }
             if stage > stage_of(&self.proposed) || !is_leader && stage >= self.stage {
                 self.proposed = *stored;
             }
@@ -134,8 +147,9 @@ impl Candidate {
     }
 
     /// Proposes the stage after the one that this host has entered.
-    pub(super) fn propose_next(&mut self) {
+    pub(super) fn propose_next(&mut self, now: Timestamp) {
         self.propose(self.stage.next(self.spec().steps().len()));
+        self.proposed.since = self.proposed.step.map(|_| now.to_string());
     }
 
     /// Returns the objects of the step that this host has entered.
@@ -160,6 +174,7 @@ impl Candidate {
             )
             .into(),
             added,
+            since: self.since,
         })
     }
 
@@ -187,7 +202,7 @@ impl Candidate {
     }
 
     /// Proposes what follows from a finished rehearsal.
-    pub(super) fn hold_or_proceed(&mut self) {
+    pub(super) fn hold_or_proceed(&mut self, now: Timestamp) {
         let (Some(rehearsal), Some(spec)) = (&self.proposed.rehearsal, &self.spec().rehearse)
         else {
             return;
@@ -197,7 +212,7 @@ impl Candidate {
                 || effect == EffectSpec::Restart && spec.hold_on.contains(&EffectSpec::Update)
         };
         if self.is_approved() || !rehearsal.effects.iter().any(|group| holds(group.effect)) {
-            return self.propose_next();
+            return self.propose_next(now);
         }
         let (name, key) = (self.identity.name(), self.basis.declared.key());
         self.proposed.message = format!(

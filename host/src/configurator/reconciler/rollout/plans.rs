@@ -126,7 +126,7 @@ impl Reconciler {
         if !candidate.is_proposed(Stage::Pending) {
             return;
         }
-        candidate.hold_or_proceed();
+        candidate.hold_or_proceed(self.host.clock.now());
         if candidate.proposed.rehearsal.is_none() && plans.current.is_none() {
             let (host, basis, delay) = (self.host.clone(), candidate.basis.clone(), plans.delay);
             let versions = [worker.stable.clone(), candidate.version.clone()];

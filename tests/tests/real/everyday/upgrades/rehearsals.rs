@@ -286,8 +286,9 @@ async fn a_plan_that_ends_early_is_unknown() -> Result<()> {
     let site = Site::start(9, 1, &rehearse()).await?;
     site.owners(1, &[json!([page("red")]), json!([page("red")])])
         .await?;
-    let patch =
-        Patch::Merge(json!({"metadata": {"annotations": {"configurator.dev/suspend": "true"}}}));
+    let patch = Patch::Merge(
+        json!({"metadata": {"annotations": {"configurator.dev/suspend-set": "true"}}}),
+    );
     site.api(CONFIG_MAP)
         .patch("a0", &PatchParams::default(), &patch)
         .await?;

@@ -88,7 +88,7 @@ async fn a_broken_image_halts_the_first_step_until_a_revert() -> Result<()> {
         site.restart(None).await?;
         site.pass(60).await?;
         let (broken, ready) = (site.with("broken").await?, site.condition("Ready").await?);
-        assert_eq!(broken.len(), 1);
+        assert_eq!(broken.len(), 1, "{hosts}: {}", site.status().await?);
         let object = format!(
             "halted with 1 object not ready: shop/{}: ",
             broken.first().unwrap()
@@ -120,6 +120,7 @@ async fn a_step_passes_a_set_that_was_broken_before_or_awaits_the_promotion() ->
         .await?;
     site.owners(1, &[json!([web("web:1")]), json!([recreated])])
         .await?;
+    site.pass(60).await?;
     site.declare(&revision(2, 2, &rollout)).await?;
     site.until("/moduleDigest", digest_of(2)).await?;
     site.pass(20).await?;
