@@ -241,7 +241,7 @@ impl Bench {
             }
             Benchmark::Waits => vec!["waits".to_owned()],
             Benchmark::Rehearsal => {
-                variables = controlplane::build(Optimize::Everything)?.variables();
+                variables = controlplane::packaged()?.variables();
                 vec!["rehearsal".to_owned()]
             }
             Benchmark::Modules { mut files } => {

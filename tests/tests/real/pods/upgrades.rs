@@ -76,7 +76,7 @@ fn check(shell: &Shell) -> Result<()> {
     shell.run(&format!(
         r#"{INSTALL}
         configurator new --from-chart ./db --group example.org --kind Database db
-        sed -i 's/^  module:$/&\n    rollout: {{rehearse: {{}}, canary: {{steps: [1, 2], duration: 20s}}}}/' db-operator/configurator.yaml
+        sed -i 's/^  module: {{/&rollout: {{rehearse: {{}}, canary: {{steps: [1, 2], duration: 20s}}}}, /' db-operator/configurator.yaml
         grep -q rehearse db-operator/configurator.yaml
         kubectl apply --server-side -f db-operator/crd.yaml
         configurator rbac --separate -f db-operator | kubectl apply --server-side -f -"#
@@ -99,7 +99,7 @@ fn check(shell: &Shell) -> Result<()> {
     // This shell has no host, so the plan comes from a Pod.
     let plan = shell.run("configurator plan db default/a || test $? = 2")?;
     assert!(plan.contains(r#""1.0.0" → "2.0.0""#), "{plan}");
-    let plan = shell.run("configurator plan db default/a --module db")?;
+    let plan = shell.run("configurator plan db default/a --module db || test $? = 2")?;
     assert!(!plan.contains("StatefulSet"), "{plan}");
     assert_eq!(pods_of(shell, 1)?, 5);
 
