@@ -1914,6 +1914,7 @@ spec:
                             maxItems: 20
                             type: array
                         type: object
+                        x-kubernetes-map-type: atomic
                       rehearse:
                         description: >-
                           If set, the hosts plan each new revision for every object before it runs. A
@@ -1941,6 +1942,7 @@ spec:
                               type: string
                             type: array
                         type: object
+                        x-kubernetes-map-type: atomic
                     type: object
                   source:
                     description: >-
@@ -2145,6 +2147,7 @@ spec:
                               maxItems: 20
                               type: array
                           type: object
+                          x-kubernetes-map-type: atomic
                         rehearse:
                           description: >-
                             If set, the hosts plan each new revision for every object before it runs. A
@@ -2172,6 +2175,7 @@ spec:
                                 type: string
                               type: array
                           type: object
+                          x-kubernetes-map-type: atomic
                       type: object
                     source:
                       description: >-
@@ -3234,6 +3238,15 @@ spec:
                               default: ""
                               description: The revision and the step that the counts are about.
                               type: string
+                            named:
+                              default: 0
+                              description: >-
+                                The number of existing objects that the canary handles because the status names
+                                them.
+                              format: int64
+                              maximum: 4294967295.0
+                              minimum: 0.0
+                              type: integer
                             shards:
                               description: The shards whose objects the host has counted.
                               items:
@@ -3822,7 +3835,9 @@ spec:
                         minimum: 0.0
                         type: integer
                       witnesses:
-                        description: The uids of changed objects. Each step of the canary takes one more of them.
+                        description: >-
+                          The uids of changed objects. Each step of the canary takes one more of them,
+                          and the rest replace those that are deleted.
                         items:
                           type: string
                         type: array
@@ -5787,6 +5802,7 @@ spec:
                             maxItems: 20
                             type: array
                         type: object
+                        x-kubernetes-map-type: atomic
                       rehearse:
                         description: >-
                           If set, the hosts plan each new revision for every object before it runs. A
@@ -5814,6 +5830,7 @@ spec:
                               type: string
                             type: array
                         type: object
+                        x-kubernetes-map-type: atomic
                     type: object
                   source:
                     description: >-
@@ -6018,6 +6035,7 @@ spec:
                               maxItems: 20
                               type: array
                           type: object
+                          x-kubernetes-map-type: atomic
                         rehearse:
                           description: >-
                             If set, the hosts plan each new revision for every object before it runs. A
@@ -6045,6 +6063,7 @@ spec:
                                 type: string
                               type: array
                           type: object
+                          x-kubernetes-map-type: atomic
                       type: object
                     source:
                       description: >-
@@ -7107,6 +7126,15 @@ spec:
                               default: ""
                               description: The revision and the step that the counts are about.
                               type: string
+                            named:
+                              default: 0
+                              description: >-
+                                The number of existing objects that the canary handles because the status names
+                                them.
+                              format: int64
+                              maximum: 4294967295.0
+                              minimum: 0.0
+                              type: integer
                             shards:
                               description: The shards whose objects the host has counted.
                               items:
@@ -7695,7 +7723,9 @@ spec:
                         minimum: 0.0
                         type: integer
                       witnesses:
-                        description: The uids of changed objects. Each step of the canary takes one more of them.
+                        description: >-
+                          The uids of changed objects. Each step of the canary takes one more of them,
+                          and the rest replace those that are deleted.
                         items:
                           type: string
                         type: array

@@ -76,11 +76,14 @@ pub fn console(args: &ConsoleArgs) -> Result<ExitCode> {
             .clone_from(&settings.sharding.namespace);
         options.modules.clone_from(&args.modules);
         options.recordings = settings.recordings_folder();
-        let host = admin::path_of(&settings).map_or_else(
-            || admin::Host::InPod(Box::new(args.pods.clone())),
-            admin::Host::Local,
-        );
-        options.planner = Some(Arc::new(AdminPlanner(host)));
+        let host = match admin::path_of(&settings) {
+            Some(path) => Some(admin::Host::Local(path)),
+            None => (args.pods.are_permitted(&options.client).await)
+                .then(|| admin::Host::InPod(Box::new(args.pods.clone()))),
+        };
+        if let Some(host) = host {
+            options.planner = Some(Arc::new(AdminPlanner(host)));
+        }
         let mut signals = StopSignals::listen()?;
         let console = bind(options, args.port.unwrap_or(0)).await?;
         tokio::select! {

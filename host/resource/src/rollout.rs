@@ -8,11 +8,14 @@ use serde::{Deserialize, Serialize};
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct RolloutSpec {
+    // Both are atomic. A server-side apply of `{}` would otherwise leave null, which turns the safeguard off.
     /// If set, the new module first handles only some of the objects.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-kubernetes-map-type" = "atomic"))]
     pub canary: Option<CanarySpec>,
     /// If set, the hosts plan each new revision for every object before it runs. A revision is the module with `spec.parameters`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-kubernetes-map-type" = "atomic"))]
     pub rehearse: Option<RehearseSpec>,
     /// The revision that may proceed although its rehearsal holds it, as `status.rollout.revision` names it. `configurator rollout approve` sets it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -189,7 +192,7 @@ pub struct RehearsalStatus {
     /// The effects, the gravest first. An object can have several.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub effects: Vec<EffectStatus>,
-    /// The uids of changed objects. Each step of the canary takes one more of them.
+    /// The uids of changed objects. Each step of the canary takes one more of them, and the rest replace those that are deleted.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub witnesses: Vec<String>,
 }
@@ -224,6 +227,8 @@ pub struct CohortStatus {
     pub shards: Vec<u16>,
     /// The number of objects that do not fail on the stable module.
     pub fit: u32,
+    /// The number of existing objects that the canary handles because the status names them.
+    pub named: u32,
     /// The number of objects that the step waits for.
     pub unready: u32,
     /// One of those objects, and what it waits for.

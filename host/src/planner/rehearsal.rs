@@ -30,6 +30,8 @@ const RETRY_DELAYS: [Duration; 3] = [
 ];
 /// The time after which the plan of one object counts as an outage.
 const TIMEOUT: Duration = Duration::from_secs(300);
+/// The number of changed objects that can replace the deleted ones of a step.
+const RESERVE: usize = 8;
 /// The maximum length of a path in the status, in characters.
 const MAX_PATH: usize = 200;
 
@@ -179,7 +181,11 @@ fn status_of(summary: &Summary, steps: usize) -> RehearsalStatus {
         unchanged: summary.unchanged,
         broken: summary.broken,
         effects: effects.collect(),
-        witnesses: summary.witnesses().take(steps).map(str::to_owned).collect(),
+        witnesses: summary
+            .witnesses()
+            .take(steps + RESERVE * steps.min(1))
+            .map(str::to_owned)
+            .collect(),
         ..RehearsalStatus::default()
     }
 }

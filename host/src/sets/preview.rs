@@ -12,6 +12,7 @@ use configurator_core::request::PropagationPolicy;
 
 use super::actions::{ActionOutcome, MemberActions, PreparedAction, PreparedStep};
 use super::faults::invalid;
+use super::jobs::can_complete;
 use super::live::LiveSet;
 use super::outcome::{AttemptEnd, outcome_and_status};
 use super::planning::{Goal, HoldReason, plan_actions};
@@ -90,6 +91,11 @@ impl<'a> PreviewAttempt<'a> {
     }
 
     async fn perform(&self, set: &mut LiveSet, prepared: PreparedAction) -> Result<(), Fault> {
+        let member = (set.members.get(&prepared.key)).and_then(|known| known.member.as_ref());
+        // The Job of an earlier step has done its work, so its deletion loses nothing.
+        let ends_task = matches!(prepared.step, PreparedStep::Delete { .. })
+            && can_complete(&prepared.key)
+            && member.is_some_and(|member| is_transient(&member.facts.entry));
         let (key, outcome) = match prepared.step {
             // A release removes a member from the set without deleting it. Its second write is valid only after the server has stored the
             // first write.
@@ -111,6 +117,9 @@ impl<'a> PreviewAttempt<'a> {
             }
             _ => self.actions.perform(prepared, async {}).await?,
         };
+        if ends_task {
+            self.journal.excuse_deletion(&key.to_string());
+        }
         let written = match &outcome {
             ActionOutcome::Created(response) => Some(&response.to_value()),
             ActionOutcome::Observed(object, ReadSource::Write) => object.as_deref(),

@@ -22,11 +22,11 @@ impl Worker {
             .cohort()
             .filter(|_| is_idle || self.listing.is_complete())?;
         let mut census = Census::default();
-        for object in self
-            .queue
-            .cohort_objects()
-            .filter(|object| object.is_inside && !object.is_broken)
-        {
+        for object in (self.queue.cohort_objects()).filter(|object| object.is_inside) {
+            census.named += u32::from(cohort.added.iter().any(|added| added == object.uid));
+            if object.is_broken {
+                continue;
+            }
             match self.readiness(object) {
                 Readiness::Unready(_) if self.was_unready(cohort, object.uid) => continue,
                 Readiness::Unready(reason) => {

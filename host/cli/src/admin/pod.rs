@@ -13,6 +13,9 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, anyhow};
 use clap::Args;
 use configurator_host::preview::PreviewRequest;
+use k8s_openapi::api::authorization::v1::{ResourceAttributes, SelfSubjectAccessReview};
+use kube::Client;
+use kube::api::{Api, PostParams};
 use tokio::io::AsyncReadExt as _;
 use tokio::process::Command;
 
@@ -26,6 +29,9 @@ const MAX_MESSAGES: u64 = 4096;
 /// The time that a failed kubectl gets to say why.
 const EXIT_PATIENCE: Duration = Duration::from_secs(2);
 
+/// The time for which the console waits to learn whether it may offer plans.
+const REVIEW_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// The Pods of the hosts, and their cluster.
 #[derive(Args, Clone)]
 pub struct Pods {
@@ -36,6 +42,22 @@ pub struct Pods {
 }
 
 impl Pods {
+    /// Returns whether the user may run a command in the Pods. An unanswered review counts as a denial.
+    pub async fn are_permitted(&self, client: &Client) -> bool {
+        let attributes = ResourceAttributes {
+            namespace: Some(self.hosts.host_namespace.clone()),
+            verb: Some("create".into()),
+            resource: Some("pods".into()),
+            subresource: Some("exec".into()),
+            ..ResourceAttributes::default()
+        };
+        let mut review = SelfSubjectAccessReview::default();
+        review.spec.resource_attributes = Some(attributes);
+        let (reviews, params) = (Api::all(client.clone()), PostParams::default());
+        let answer = tokio::time::timeout(REVIEW_TIMEOUT, reviews.create(&params, &review)).await;
+        matches!(answer, Ok(Ok(SelfSubjectAccessReview { status: Some(status), .. })) if status.allowed)
+    }
+
     /// Sends a request to one of the hosts, and returns the response.
     pub(super) async fn exchange(
         &self,

@@ -98,7 +98,9 @@ pub async fn approve(
             "{key} waits with {held}, not with {named}; check it with `configurator status {key}`"
         ),
         (None, None) => {
-            format!("no revision of {key} waits for approval; see `configurator status {key}`")
+            format!(
+                "no revision of {key} waits after a rehearsal; if `configurator status {key}` asks for an approval, pass the revision that it names"
+            )
         }
         (Some(revision), _) | (None, Some(revision)) => {
             patch(
@@ -136,13 +138,17 @@ pub async fn roll_back(
     to: Option<&str>,
 ) -> Result<String, Error> {
     let (target, revision) = rollback_target(found, to)?;
-    let pinned = json!({
+    let mut pinned = json!({
         "metadata": {
             "resourceVersion": found.resource_version(),
             "annotations": {ROLLBACK_ANNOTATION: target, ROLLBACK_REVISION_ANNOTATION: revision},
         },
         "spec": {"module": {"digest": target}},
     });
+    // Otherwise the revision would start again without a hold when the pin goes.
+    if found.spec.module.rollout.approved.is_some() {
+        pinned["spec"]["module"]["rollout"] = json!({"approved": null});
+    }
     patch(client, found, pinned).await?;
     Ok(target)
 }

@@ -40,6 +40,8 @@ pub struct Spare {
 pub struct Census {
     /// The objects that do not fail on the stable revision.
     pub fit: u32,
+    /// The objects that the canary handles because the status names them.
+    pub named: u32,
     /// The objects that are not ready on the canary, and were not broken before.
     pub unready: u32,
     /// One of those, and what it waits for.
@@ -56,6 +58,7 @@ impl Census {
     pub fn merge(self, other: Self) -> Self {
         Self {
             fit: self.fit.saturating_add(other.fit),
+            named: self.named.saturating_add(other.named),
             unready: self.unready.saturating_add(other.unready),
             example: self.example.or(other.example),
             deferred: self.deferred.saturating_add(other.deferred),
@@ -73,6 +76,8 @@ pub struct Evidence<'a> {
     pub census: &'a Census,
     /// True if a host delays the promotion, or has not reported.
     pub is_held: bool,
+    /// The uid of another object that the rehearsal has found changed.
+    pub reserve: Option<&'a str>,
     /// What the step waits for.
     pub goal: Goal,
 }
@@ -111,7 +116,9 @@ impl Evidence<'_> {
         let has_objects =
             objects.is_some_and(|objects| objects.total > 0) || self.census.spare.is_some();
         let is_deferred = self.goal != Goal::Runs && self.census.deferred > 0;
-        has_objects && counts.runs <= counts.faults && !is_deferred
+        // The run of a deleted object does not show that its set would have become ready.
+        let is_empty = self.goal != Goal::Runs && objects.is_some_and(|objects| objects.total == 0);
+        has_objects && (is_empty || counts.runs <= counts.faults) && !is_deferred
     }
 
     /// Decides about a canary or a step that started at `started_at`.
@@ -120,6 +127,9 @@ impl Evidence<'_> {
         let by_runs = policy.decide(self.progress, started_at, now);
         if by_runs == CanaryDecision::RollBack {
             return Verdict::RollBack;
+        }
+        if let (Some(_), Some(uid), 0) = (self.progress.objects, self.reserve, self.census.named) {
+            return Verdict::Add(uid.to_owned());
         }
         if let (Some(objects), Some(spare)) = (self.progress.objects, &self.census.spare)
             && self.lacks_success()
@@ -162,6 +172,7 @@ mod tests {
             progress,
             census,
             is_held: false,
+            reserve: None,
             goal,
         };
         evidence.verdict(&policy, Timestamp::default(), Timestamp::default())

@@ -95,6 +95,11 @@ impl Journal {
         });
     }
 
+    /// Keeps the deletion of an object out of a rehearsal.
+    pub(crate) fn excuse_deletion(&self, object: &str) {
+        (self.state().writes).retain(|write| write.verb != Verb::Delete || write.object != object);
+    }
+
     /// Adds a note on why the run may do more than the plan shows.
     pub(crate) fn end_early(&self, note: impl Into<String>) {
         self.state().is_incomplete = true;

@@ -77,6 +77,7 @@ impl Reconciler {
                 .map(|host| census_of(host))
                 .fold(Census::default(), Census::merge),
             is_held: held.is_some(),
+            reserve: candidate.reserve(cohort),
             goal: match (is_staged, worker.configurator.machine.is_some()) {
                 (false, _) => Goal::Runs,
                 (true, false) => Goal::Readiness,
@@ -85,7 +86,8 @@ impl Reconciler {
         };
         let mut status = canary.status(progress, now);
         status.awaits = awaits(canary, &evidence, held, now);
-        let is_deciding = is_leader && candidate.is_proposed(candidate.stage);
+        let is_paused = is_staged && candidate.basis.declared.spec.suspend;
+        let is_deciding = is_leader && !is_paused && candidate.is_proposed(candidate.stage);
         let verdict = is_deciding.then(|| evidence.verdict(&canary.policy, canary.started_at, now));
         let is_over =
             now >= canary.started_at.after(canary.policy.duration) && progress.objects.is_some();
@@ -242,6 +244,7 @@ fn local_status(
             name: name.to_string(),
             shards: shards.clone(),
             fit: census.fit,
+            named: census.named,
             unready: if is_staged { census.unready } else { 0 },
             example: census.example.clone().filter(|_| is_staged),
             deferred: census.deferred,
@@ -265,6 +268,7 @@ fn census_of(host: &HostCanaryStatus) -> Census {
     };
     Census {
         fit: cohort.fit,
+        named: cohort.named,
         unready: cohort.unready,
         example: cohort.example,
         deferred: cohort.deferred,

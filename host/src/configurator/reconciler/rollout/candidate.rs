@@ -178,6 +178,14 @@ impl Candidate {
         })
     }
 
+    /// Returns a changed object that the status has not named for a step yet.
+    pub(super) fn reserve(&self, cohort: &Cohort) -> Option<&str> {
+        let mut witnesses = self.proposed.rehearsal.as_ref()?.witnesses.iter();
+        witnesses
+            .find(|uid| !cohort.added.contains(uid))
+            .map(String::as_str)
+    }
+
     fn is_approved(&self) -> bool {
         self.spec().approved == self.identity.revision
     }

@@ -300,3 +300,30 @@ async fn a_plan_that_ends_early_is_unknown() -> Result<()> {
     );
     site.stop().await
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_return_to_the_defaults_still_holds_and_a_past_step_is_no_deletion() -> Result<()> {
+    let site = Site::start(12, 1, &json!({"rehearse": {"holdOn": ["Update"]}})).await?;
+    let task = |run: u8| {
+        let spec = json!({"containers": [{"name": "main", "image": "main"}]});
+        let mut task = member(("v1", "Pod"), "{name}-task", json!({"spec": spec}));
+        (task["name"], task["readyWhen"]) = (json!(format!("transient#{run}")), json!("exists"));
+        task
+    };
+    site.owners(
+        1,
+        &[
+            json!([page("red"), task(1), claim()]),
+            json!([page("red"), task(2)]),
+        ],
+    )
+    .await?;
+    site.declare(&revision(2, 2, &rehearse())).await?;
+    let status = site.until("/rollout/stage", "Held").await?;
+    let message = text(&status, "/rollout/message");
+    assert!(
+        message.contains("0 unchanged; 1 deletes a PersistentVolumeClaim; 1 creates a Pod."),
+        "{message}"
+    );
+    site.stop().await
+}

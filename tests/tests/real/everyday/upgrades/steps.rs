@@ -3,10 +3,12 @@
 use anyhow::Result;
 use configurator_console::queries::control;
 use configurator_host::objects::text;
+use kube::api::DeleteParams;
 use serde_json::{Value, json};
 
 use super::site::{Site, digest_of, page, revision, web};
 use crate::everyday::promises::dice::Dice;
+use crate::sets::scene::CONFIG_MAP;
 
 fn in_steps() -> Value {
     json!({"rehearse": {}, "canary": {"steps": [1, 2], "duration": "1m"}})
@@ -130,4 +132,30 @@ async fn a_step_passes_a_set_that_was_broken_before_or_awaits_the_promotion() ->
         "new"
     );
     site.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn deleting_the_object_of_a_halted_step_does_not_pass_it() -> Result<()> {
+    for mut rollout in [json!({}), json!({"rehearse": {"holdOn": []}})] {
+        rollout["canary"] = json!({"steps": [1, 100], "duration": "20s"});
+        let site = Site::start(10, 1, &rollout).await?;
+        site.owners(5, &[json!([web("web:1")]), json!([web("broken")])])
+            .await?;
+        site.declare(&revision(2, 2, &rollout)).await?;
+        site.until("/rollout/stage", "Halted").await?;
+        let halted = site.with("broken").await?;
+        site.api(CONFIG_MAP)
+            .delete(halted.first().unwrap(), &DeleteParams::default())
+            .await?;
+        site.pass(90).await?;
+        let status = site.status().await?;
+        assert_eq!(
+            (&status["rollout"]["stage"], &status["rollout"]["step"]),
+            (&json!("Halted"), &json!(1)),
+            "{status}"
+        );
+        assert_eq!(site.with("web:1").await?.len(), 3);
+        site.stop().await?;
+    }
+    Ok(())
 }
