@@ -1853,8 +1853,8 @@ spec:
                     properties:
                       approved:
                         description: >-
-                          The revision that may proceed although its rehearsal holds it, as
-                          `status.rollout.revision` names it. `configurator rollout approve` sets it.
+                          The upgrade that may proceed although its rehearsal holds it, as
+                          `FROM..REVISION` with the names in `status.rollout`. `configurator rollout approve` sets it.
                         nullable: true
                         type: string
                       attempt:
@@ -1928,8 +1928,8 @@ spec:
                             - Failure
                             - Unknown
                             description: >-
-                              The effects that hold the rollout until `approved` names the revision. `Update`
-                              includes `Restart`.
+                              The effects that hold the rollout until `approved` names it. `Update` includes
+                              `Restart`.
                             items:
                               description: What a new revision does to an object.
                               enum:
@@ -2086,8 +2086,8 @@ spec:
                       properties:
                         approved:
                           description: >-
-                            The revision that may proceed although its rehearsal holds it, as
-                            `status.rollout.revision` names it. `configurator rollout approve` sets it.
+                            The upgrade that may proceed although its rehearsal holds it, as
+                            `FROM..REVISION` with the names in `status.rollout`. `configurator rollout approve` sets it.
                           nullable: true
                           type: string
                         attempt:
@@ -2161,8 +2161,8 @@ spec:
                               - Failure
                               - Unknown
                               description: >-
-                                The effects that hold the rollout until `approved` names the revision. `Update`
-                                includes `Restart`.
+                                The effects that hold the rollout until `approved` names it. `Update` includes
+                                `Restart`.
                               items:
                                 description: What a new revision does to an object.
                                 enum:
@@ -5741,8 +5741,8 @@ spec:
                     properties:
                       approved:
                         description: >-
-                          The revision that may proceed although its rehearsal holds it, as
-                          `status.rollout.revision` names it. `configurator rollout approve` sets it.
+                          The upgrade that may proceed although its rehearsal holds it, as
+                          `FROM..REVISION` with the names in `status.rollout`. `configurator rollout approve` sets it.
                         nullable: true
                         type: string
                       attempt:
@@ -5816,8 +5816,8 @@ spec:
                             - Failure
                             - Unknown
                             description: >-
-                              The effects that hold the rollout until `approved` names the revision. `Update`
-                              includes `Restart`.
+                              The effects that hold the rollout until `approved` names it. `Update` includes
+                              `Restart`.
                             items:
                               description: What a new revision does to an object.
                               enum:
@@ -5974,8 +5974,8 @@ spec:
                       properties:
                         approved:
                           description: >-
-                            The revision that may proceed although its rehearsal holds it, as
-                            `status.rollout.revision` names it. `configurator rollout approve` sets it.
+                            The upgrade that may proceed although its rehearsal holds it, as
+                            `FROM..REVISION` with the names in `status.rollout`. `configurator rollout approve` sets it.
                           nullable: true
                           type: string
                         attempt:
@@ -6049,8 +6049,8 @@ spec:
                               - Failure
                               - Unknown
                               description: >-
-                                The effects that hold the rollout until `approved` names the revision. `Update`
-                                includes `Restart`.
+                                The effects that hold the rollout until `approved` names it. `Update` includes
+                                `Restart`.
                               items:
                                 description: What a new revision does to an object.
                                 enum:

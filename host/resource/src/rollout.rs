@@ -17,7 +17,7 @@ pub struct RolloutSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-kubernetes-map-type" = "atomic"))]
     pub rehearse: Option<RehearseSpec>,
-    /// The revision that may proceed although its rehearsal holds it, as `status.rollout.revision` names it. `configurator rollout approve` sets it.
+    /// The upgrade that may proceed although its rehearsal holds it, as `FROM..REVISION` with the names in `status.rollout`. `configurator rollout approve` sets it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub approved: Option<String>,
     /// Raise this number to try a module again that the hosts have rolled back. `configurator rollout retry` raises it.
@@ -100,7 +100,7 @@ impl Default for CanarySpec {
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, PartialEq, Eq)]
 #[serde(rename_all = "camelCase")]
 pub struct RehearseSpec {
-    /// The effects that hold the rollout until `approved` names the revision. `Update` includes `Restart`.
+    /// The effects that hold the rollout until `approved` names it. `Update` includes `Restart`.
     #[serde(default = "default_hold_on")]
     pub hold_on: Vec<EffectSpec>,
 }
@@ -241,6 +241,15 @@ pub struct CohortStatus {
     pub spare: Option<String>,
     /// True if that object does not fail on the stable module.
     pub is_spare_fit: bool,
+}
+
+impl RolloutStatus {
+    /// Returns the value of `approved` for this rollout. It names both revisions, because the effects depend on both.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn approval(&self) -> String {
+        format!("{}..{}", self.from, self.revision)
+    }
 }
 
 impl RehearsalStatus {

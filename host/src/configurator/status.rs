@@ -130,12 +130,15 @@ pub struct ObservedState {
 }
 
 impl ObservedState {
-    /// Returns the reason and the message of a rollout with stages that has not ended.
+    /// Returns the reason and the message of a rollout with stages that has not reached all objects.
     fn unfinished_rollout(&self) -> Option<(Reason, String)> {
-        let rollout = self
-            .rollout
-            .as_ref()
-            .filter(|_| self.running.is_some() && self.refusal.is_none() && !self.is_suspended)?;
+        if self.running.is_none() || self.refusal.is_some() || self.is_suspended {
+            return None;
+        }
+        if let Some(rolled_back) = self.rolled_back.as_ref().filter(|_| self.has_stages) {
+            return Some((Reason::RolledBack, rolled_back.message.clone()));
+        }
+        let rollout = self.rollout.as_ref()?;
         let reason = match rollout.stage {
             // A plain canary has a status only for the objects that it has added.
             StageStatus::Canary if !self.has_stages => return None,

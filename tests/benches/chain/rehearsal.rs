@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 use configurator_core::run::Run;
+use configurator_host::objects::text;
 use configurator_host::observer::{RunEnd, RunObserver};
 use configurator_tests::configurator::scripted;
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
@@ -124,7 +125,12 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
         );
         runs.0.store(0, Ordering::Relaxed);
         let start = Instant::now();
-        apply(&client, &operator(version, &rollout["revision"])).await?;
+        let approval = format!(
+            "{}..{}",
+            text(&rollout, "/from"),
+            text(&rollout, "/revision")
+        );
+        apply(&client, &operator(version, &json!(approval))).await?;
         until(all_have_run).await?;
         for (samples, figure) in samples
             .iter_mut()

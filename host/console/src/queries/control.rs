@@ -73,7 +73,7 @@ pub fn held_rollout(found: &Configurator) -> Option<&RolloutStatus> {
         .filter(|rollout| rollout.stage == StageStatus::Held)
 }
 
-/// Lets a revision proceed, and returns its name. The default is the one that waits for its approval.
+/// Lets a revision proceed, and returns the approval. The default is the one that waits for its approval.
 ///
 /// # Errors
 /// Fails if the Configurator has no rehearsal, if another revision or none waits, or if the cluster rejects the change.
@@ -83,36 +83,33 @@ pub async fn approve(
     found: &Configurator,
     revision: Option<&str>,
 ) -> Result<String, Error> {
-    let (key, held) = (
-        found.key(),
-        held_rollout(found).map(|rollout| rollout.revision.as_str()),
-    );
-    let problem = match (revision, held) {
-        _ if found.spec.module.rollout.rehearse.is_none() => {
-            format!("{key} has no spec.module.rollout.rehearse, so nothing needs an approval")
+    let (key, held) = (found.key(), held_rollout(found));
+    let approval = match (revision, held) {
+        _ if found.spec.module.rollout.rehearse.is_none() => Err(format!(
+            "{key} has no spec.module.rollout.rehearse, so nothing needs an approval"
+        )),
+        (Some(named), Some(held)) if named != held.revision && named != held.approval() => {
+            Err(format!(
+                "{key} waits with {}, not with {named}; check it with `configurator status {key}`",
+                held.revision
+            ))
         }
-        (Some(named), _) if !named.starts_with("rev-") => format!(
-            "{named:?} is no revision; `configurator status {key}` shows one that starts with rev-"
-        ),
-        (Some(named), Some(held)) if named != held => format!(
-            "{key} waits with {held}, not with {named}; check it with `configurator status {key}`"
-        ),
-        (None, None) => {
-            format!(
-                "no revision of {key} waits after a rehearsal; if `configurator status {key}` asks for an approval, pass the revision that it names"
-            )
+        (_, Some(held)) => Ok(held.approval()),
+        (Some(named), None) if named.starts_with("rev-") && named.contains("..rev-") => {
+            Ok(named.to_owned())
         }
-        (Some(revision), _) | (None, Some(revision)) => {
-            patch(
-                client,
-                found,
-                json!({"spec": {"module": {"rollout": {"approved": revision}}}}),
-            )
-            .await?;
-            return Ok(revision.to_owned());
-        }
+        (_, None) => Err(format!(
+            "no revision of {key} waits after a rehearsal; if `configurator status {key}` asks for an approval, run the command that it shows"
+        )),
     };
-    Err(Error::conflict(problem))
+    let approval = approval.map_err(Error::conflict)?;
+    patch(
+        client,
+        found,
+        json!({"spec": {"module": {"rollout": {"approved": approval}}}}),
+    )
+    .await?;
+    Ok(approval)
 }
 
 /// Sets `spec.suspend`.

@@ -53,7 +53,8 @@ impl Choice {
             Start::Unrehearsed => Some(Refusal::temporary(
                 Reason::PredecessorMissing,
                 format!(
-                    "the revision {name} cannot be rehearsed, because the stable one cannot run beside it: it lacks a handler or a capability of this spec, or its parameters are not stored. Check it with `configurator plan -f FILE`. To give it to all objects at once, run `configurator rollout approve {key} {name}`"
+                    "the revision {name} cannot be rehearsed, because the stable one cannot run beside it: it lacks a handler or a capability of this spec, or its parameters are not stored. Check it with `configurator plan -f FILE`. To give it to all objects at once, run `configurator rollout approve {key} {}`",
+                    self.rollout.approval()
                 ),
             )),
         }
@@ -141,7 +142,7 @@ impl Reconciler {
             _ if !canary::is_gradual(declared) => Strategy::AtOnce,
             None => Strategy::Canary,
             Some(_) => Strategy::Rehearsed {
-                is_approved: spec.approved == identity.revision,
+                is_approved: spec.approved == Some(rollout.approval()),
             },
         };
         let mut rejections = self

@@ -78,6 +78,7 @@ impl Reason {
                 | Self::Pinned
                 | Self::RolloutHeld
                 | Self::RolloutHalted
+                | Self::RolledBack
         )
     }
 }

@@ -87,6 +87,9 @@ impl Reconciler {
         let mut status = canary.status(progress, now);
         status.awaits = awaits(canary, &evidence, held, now);
         let is_paused = is_staged && candidate.basis.declared.spec.suspend;
+        // A step that starts its duration again is no healthier for that.
+        let stays_halted = candidate.proposed.stage == StageStatus::Halted
+            && (evidence.census.unready > 0 || progress.objects.is_none());
         let is_deciding = is_leader && !is_paused && candidate.is_proposed(candidate.stage);
         let verdict = is_deciding.then(|| evidence.verdict(&canary.policy, canary.started_at, now));
         let is_over =
@@ -124,7 +127,9 @@ impl Reconciler {
             ) = current;
             self.status_reporter.schedule_write();
         }
-        if let Some(verdict) = verdict {
+        if let Some(verdict) =
+            verdict.filter(|verdict| !(stays_halted && *verdict == Verdict::Wait))
+        {
             self.act_on(verdict, &halt);
         }
     }

@@ -103,8 +103,8 @@ impl Candidate {
             (self.stage, self.proposed.added) = (self.stage.max(stage), added);
         }
         // An edit may have removed the canary in the middle of a step.
-        if self.spec().steps().is_empty() && matches!(self.stage, Stage::Step(_)) {
-            self.stage = Stage::Promoted;
+        if self.spec().steps().is_empty() && matches!(self.stage, Stage::Step(_)) && is_leader {
+            self.propose(Stage::Promoted);
         }
     }
 
@@ -187,7 +187,7 @@ impl Candidate {
     }
 
     fn is_approved(&self) -> bool {
-        self.spec().approved == self.identity.revision
+        self.spec().approved == Some(self.proposed.approval())
     }
 
     /// Returns whether the rehearsal was of another generation. The edit that approves it needs no second one.
@@ -224,8 +224,9 @@ impl Candidate {
         }
         let (name, key) = (self.identity.name(), self.basis.declared.key());
         self.proposed.message = format!(
-            "{name} waits for approval: {}. To roll it out, run `configurator rollout approve {key} {name}`, or set spec.module.rollout.approved",
-            rehearsal.summary()
+            "{name} waits for approval: {}. To roll it out, run `configurator rollout approve {key} {name}`, or set spec.module.rollout.approved to {}",
+            rehearsal.summary(),
+            self.proposed.approval()
         );
         self.proposed.stage = StageStatus::Held;
     }

@@ -149,6 +149,7 @@ async fn a_held_revision_waits_for_its_own_approval_through_restarts_and_broken_
     site.restart(Some(&revision(1, 2, &rehearse()))).await?;
     let held = site.until("/rollout/stage", "Held").await?;
     let name = text(&held, "/rollout/revision");
+    let approval = format!("{}..{name}", text(&held, "/rollout/from"));
     let summary = "1 unchanged; 2 delete a PersistentVolumeClaim; 2 restart a Deployment (/spec/template/spec/containers/0/image)";
     assert!(
         site.condition("Ready").await?.starts_with(&format!(
@@ -186,7 +187,7 @@ async fn a_held_revision_waits_for_its_own_approval_through_restarts_and_broken_
     site.restart(Some(&revision(
         1,
         3,
-        &json!({"rehearse": {}, "approved": name}),
+        &json!({"rehearse": {}, "approved": approval}),
     )))
     .await?;
     site.pass(60).await?;
@@ -202,8 +203,12 @@ async fn a_held_revision_waits_for_its_own_approval_through_restarts_and_broken_
     );
     assert_eq!(site.take_writes(), Vec::<String>::new());
 
-    site.declare(&revision(1, 2, &json!({"rehearse": {}, "approved": name})))
-        .await?;
+    site.declare(&revision(
+        1,
+        2,
+        &json!({"rehearse": {}, "approved": approval}),
+    ))
+    .await?;
     site.until("/revision", name).await?;
     site.pass(10).await?;
     assert_eq!(
@@ -325,5 +330,34 @@ async fn a_return_to_the_defaults_still_holds_and_a_past_step_is_no_deletion() -
         message.contains("0 unchanged; 1 deletes a PersistentVolumeClaim; 1 creates a Pod."),
         "{message}"
     );
+    site.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_earlier_approval_does_not_cover_a_revert() -> Result<()> {
+    let site = Site::start(13, 1, &rehearse()).await?;
+    site.owners(
+        1,
+        &[
+            json!([web("web:1")]),
+            json!([web("web:2")]),
+            json!([web("web:2"), claim()]),
+        ],
+    )
+    .await?;
+    site.declare(&revision(1, 2, &rehearse())).await?;
+    site.until("/rollout/stage", "Held").await?;
+    let approval = control::approve(&site.client(), &site.configurator().await?, None).await?;
+    let approved = json!({"rehearse": {}, "approved": approval});
+    for key in [2, 3, 2] {
+        site.declare(&revision(1, key, &approved)).await?;
+        site.pass(20).await?;
+    }
+    let ready = site.condition("Ready").await?;
+    assert!(
+        ready.starts_with("False RolloutHeld") && ready.contains("1 deletes a Persistent"),
+        "{ready}"
+    );
+    assert_eq!(site.all(CLAIM).await?.len(), 1);
     site.stop().await
 }

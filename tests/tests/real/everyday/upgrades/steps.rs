@@ -88,6 +88,7 @@ async fn a_broken_image_halts_the_first_step_until_a_revert() -> Result<()> {
         site.declare(&revision(2, 2, &rollout)).await?;
         site.until("/rollout/stage", "Halted").await?;
         site.restart(None).await?;
+        assert_eq!(site.status().await?["rollout"]["stage"], "Halted");
         site.pass(60).await?;
         let (broken, ready) = (site.with("broken").await?, site.condition("Ready").await?);
         assert_eq!(broken.len(), 1, "{hosts}: {}", site.status().await?);
@@ -158,4 +159,27 @@ async fn deleting_the_object_of_a_halted_step_does_not_pass_it() -> Result<()> {
         site.stop().await?;
     }
     Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_rejected_step_is_not_ready_and_a_removed_canary_promotes() -> Result<()> {
+    let rollout = json!({"rehearse": {"holdOn": []}, "canary": {"steps": [1], "duration": "20s"}});
+    let site = Site::start(14, 1, &rollout).await?;
+    site.owners(
+        3,
+        &[json!([page("red")]), Value::Null, json!([page("blue")])],
+    )
+    .await?;
+    site.declare(&revision(1, 2, &rollout)).await?;
+    site.pass(30).await?;
+    let ready = site.condition("Ready").await?;
+    assert!(ready.starts_with("False RolledBack"), "{ready}");
+    site.declare(&revision(1, 3, &rollout)).await?;
+    site.until("/rollout/step", 1).await?;
+    site.declare(&revision(1, 3, &json!({"rehearse": {"holdOn": []}})))
+        .await?;
+    site.until("/rollout/stage", "Promoted").await?;
+    site.pass(10).await?;
+    assert_eq!(site.with("blue").await?.len(), 3);
+    site.stop().await
 }
