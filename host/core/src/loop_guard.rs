@@ -38,6 +38,8 @@ pub struct Repeats {
     pub(crate) count: u32,
     /// True if changes of the object itself belong to the loop. Otherwise such a change need not wait.
     pub(crate) holds_changes: bool,
+    /// True if the latest run has followed a change of the object that answers no write, such as a person's edit.
+    pub(crate) follows_edit: bool,
     /// The end of the latest repeat.
     pub(crate) at: Timestamp,
 }
@@ -126,6 +128,9 @@ impl LoopGuard {
     }
 
     pub(crate) fn set_repeats(&mut self, repeats: Repeats) {
+        if repeats.follows_edit && !self.is_looping() {
+            self.echoes = 0;
+        }
         self.repeats = repeats;
     }
 

@@ -17,6 +17,9 @@ use super::live::{CompiledSet, LiveSet, object_of};
 /// The largest number of dependencies with which the host recognizes an earlier form of an entry.
 const MAX_EARLIER_DEPENDENCIES: usize = 64;
 
+/// The annotation of a Job that counts as expired whoever deletes it. Another value changes its entry, and so lets it run again.
+const ONCE: &str = "configurator.dev/once";
+
 pub(super) fn is_job(key: &MemberKey) -> bool {
     key.group_kind() == ("batch", "Job")
 }
@@ -85,7 +88,8 @@ impl LiveSet {
         else {
             return false;
         };
-        let expires = field::at(object, "/spec/ttlSecondsAfterFinished").is_some();
+        let expires = field::at(object, "/spec/ttlSecondsAfterFinished").is_some()
+            || marks::annotation(object, ONCE).is_some();
         self.has_expiring_jobs |= expires;
         let is_complete = match is_job(key) {
             true => health(object, false) == Health::Ready,
@@ -138,7 +142,7 @@ impl LiveSet {
             .filter(|completed| job.is_create_only || completed.object == job.object)
     }
 
-    /// Tells the plans whether the Job of the current entry may be absent. A Job that a person deletes runs again.
+    /// Tells the plans whether the Job of the current entry may be absent. A Job that a person deletes runs again, unless it has [`ONCE`].
     pub(super) fn update_done(&mut self, key: &MemberKey) {
         let job = self.job_entry(key);
         let failure = (job.as_ref()).and_then(|job| self.failure_of(key, &job.nonce, &job.object));

@@ -2,16 +2,18 @@
 //!
 //! Their names start with `transient#`. They are not part of a revision, and no limit on pruning applies to their members.
 //!
+//! A *gate* is one without `ready-when`. With `recreate`, it replaces an existing object when its turn has come, instead of updating it.
+//!
 //! A transient entry changes neither the digest of another entry nor a revision of the set.
 
 use configurator_core::desired::{DesiredEntry, DesiredSet};
 use configurator_core::graph::Graph;
 use configurator_core::graph::deletion::{DeletionInput, DeletionState, TerminationPolicy, delete};
-use configurator_core::graph::entry::OnExisting;
+use configurator_core::graph::entry::{OnExisting, OnImmutable};
 use configurator_core::graph::labels::hook_of;
 use configurator_core::graph::members::Members;
 use configurator_core::graph::observation::{Presence, Rejection, RejectionKind};
-use configurator_core::graph::plan::{EntryState, Plan, PlanInput, SetState, plan};
+use configurator_core::graph::plan::{Action, EntryState, Plan, PlanInput, SetState, plan};
 
 use super::jobs::can_complete;
 use super::live::LiveSet;
@@ -78,6 +80,7 @@ impl LiveSet {
     pub(super) fn plan(&mut self, input: &PlanInput<'_>) -> Plan {
         self.prevent_repetitions(input.graph);
         let mut plan = plan(input, &mut self.members);
+        self.replace_gates(&mut plan.actions);
         let deletion = delete(&DeletionInput {
             members: &self.past_steps(),
             policy: match input.policy {
@@ -106,6 +109,31 @@ impl LiveSet {
                 _ => SetState::Progressing,
             },
             wake_at: deletion.wake_at,
+        }
+    }
+
+    /// Turns the update of a gate with `recreate` into a deletion, except for a claim or a volume. A later plan creates the object.
+    fn replace_gates(&self, actions: &mut [Action]) {
+        let Some(set) = &self.desired else {
+            return;
+        };
+        for action in actions {
+            if let Action::Apply {
+                entry,
+                uid: Some(uid),
+            } = action
+                && let Some(gate) = set
+                    .checked
+                    .set
+                    .entries
+                    .get(*entry)
+                    .filter(|entry| is_gate(entry))
+                && let Some(node) = set.checked.graph.entries().get(*entry)
+                && gate.on_immutable == OnImmutable::Recreate
+                && !(node.key.is_volume() && node.key.group_kind().0.is_empty())
+            {
+                *action = Action::Delete(node.key.clone(), uid.clone());
+            }
         }
     }
 

@@ -81,6 +81,8 @@ func (v *review) check() error {
 	}
 	if isNewChart && v.SameValues {
 		conflict.Changed = union(conflict.Changed, v.overwritten())
+	} else if isNewChart {
+		v.replaced = union(v.replaced, v.overwritten())
 	}
 	if len(conflict.Changed)+len(conflict.Added) > 0 {
 		return &conflict
@@ -161,8 +163,8 @@ func (v *review) changes(f *field, before, rendered, pinned string, isLive bool)
 	return isChanged
 }
 
-func (v *review) hadDraw(h *hole) bool {
-	return slices.ContainsFunc(v.State.Draws, func(d draw) bool {
+func (r *run) hadDraw(h *hole) bool {
+	return slices.ContainsFunc(r.State.Draws, func(d draw) bool {
 		return slices.ContainsFunc(d.Places, func(old place) bool { return slices.ContainsFunc(h.places, old.same) })
 	})
 }
@@ -192,7 +194,8 @@ func (l *live) dropped(f *field, rendered string) (keys []Key) {
 			keys = append(keys, other.key())
 		}
 	}
-	if own := l.field(f.fieldID); own != nil {
+	// A certificate may be issued again.
+	if own := l.field(f.fieldID); own != nil && slices.ContainsFunc(f.holes, (*hole).lasting) {
 		for line := range strings.Lines(unstructured.Replace(own.text)) {
 			if !strings.Contains(unstructured.Replace(rendered), strings.TrimSpace(line)) {
 				return append(keys, f.key())

@@ -23,6 +23,8 @@ type field struct {
 	fieldID
 	// index is the position of the object in the manifest.
 	index int
+	// isOfEvent is true in a hook other than a Secret or a ConfigMap. Such an object serves one event.
+	isOfEvent bool
 	// text is the expanded content.
 	text  string
 	set   func(string)
@@ -33,9 +35,21 @@ func isSecret(id manifest.ID) bool { return id.Group == "" && id.Kind == "Secret
 
 func isConfig(id manifest.ID) bool { return isSecret(id) || id.Group == "" && id.Kind == "ConfigMap" }
 
+func isOfEvent(object manifest.Object) bool { return object.IsHook() && !isConfig(object.ID) }
+
+// guardsData reports whether another text in the field would lose a password, or the way to stored data.
+func (f *field) guardsData() bool {
+	stores := []string{"PersistentVolumeClaim", "PersistentVolume", "StatefulSet", "Namespace"}
+	return f.inSecret() || f.Path == namePath && !f.isOfEvent && slices.Contains(stores, f.Object.Kind)
+}
+
 func (f fieldID) inData() bool {
 	return isConfig(f.Object) && (strings.HasPrefix(f.Path, "/data/") || strings.HasPrefix(f.Path, "/binaryData/"))
 }
+
+func (f fieldID) inSecret() bool { return isSecret(f.Object) && f.inData() }
+
+func (f fieldID) namesJob() bool { return f.Object.Kind == "Job" && f.Path == namePath }
 
 func (f fieldID) inPodMetadata() bool {
 	return slices.ContainsFunc([]string{"/template/metadata/", "/podTemplate/metadata/", "/podMetadata/", "/podAnnotations/", "/podLabels/"},
@@ -62,7 +76,7 @@ func (d *document) fields() []*field {
 					text = strings.ReplaceAll(text, "\n", "") // The server ignores line breaks in base64.
 				}
 				if !strings.Contains(text, opening) && !strings.Contains(text, closing) {
-					f := &field{fieldID: fieldID{object.ID, path}, index: index, text: expand(text), set: set}
+					f := &field{fieldID: fieldID{object.ID, path}, index: index, isOfEvent: isOfEvent(object), text: expand(text), set: set}
 					d.all, d.byID[f.fieldID] = append(d.all, f), append(d.byID[f.fieldID], f)
 				}
 			})
@@ -76,6 +90,10 @@ func (d *document) field(id fieldID) *field {
 		return nil
 	}
 	return d.byID[id][0]
+}
+
+func (d *document) has(id manifest.ID) bool {
+	return slices.ContainsFunc(d.manifest.Objects, func(object manifest.Object) bool { return object.ID == id })
 }
 
 func (d *document) hasFields(ids []fieldID) bool {

@@ -45,7 +45,7 @@ type Options struct {
 	// Chart is the digest of the chart.
 	Chart string
 	Now   time.Time
-	// NewRevision renews old certificates, and the draws whose purpose is a rollout.
+	// NewRevision renews old certificates, and the draws whose purpose is a rollout or an action.
 	NewRevision bool
 	// Renew renews old certificates within a revision.
 	Renew bool
@@ -58,8 +58,7 @@ type Options struct {
 	Moves          []Move
 	// Found reports whether a lookup of the render has found an object. It may be nil.
 	Found func(manifest.ID) bool
-	// Live returns those of the objects that exist, but are unknown to the state. An ID without a name
-	// stands for the release's objects of that kind. Live may be nil.
+	// Live returns those of the objects that exist. An ID without a name stands for the release's objects of that kind. Live may be nil.
 	Live func([]manifest.ID) ([]manifest.Object, error)
 	// Skips reports whether an object is never applied, so that it has no values to recover. It may be nil.
 	Skips  func(manifest.Object) bool
@@ -182,6 +181,8 @@ func (r *run) confirm(guess *pass) bool {
 			if c.Reach != unique || c.Site.Statement[0] == '$' || len(d.Places) == 0 || c.Draft || len(d.Probed) > 1 || !guess.hasFields(d.Probed) {
 				return false
 			}
+		case r.NewRevision && d.mayBeVolatile():
+			return false
 		case d.Value != c.Value || d.Layout != guess.layout(c, d.Probed):
 			return false
 		}

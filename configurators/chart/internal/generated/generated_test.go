@@ -72,9 +72,63 @@ func TestPasswordOfTheUserWins(t *testing.T) {
 	r.changes("set", one, two, "s/p", "s/hash", annotation+"sum")
 	r.equal(two["s/p"], "mine")
 	three := r.upgrade(c, nil)
-	r.equal(three["s/p"], "does not fit")
-	r.equal(bcrypt.CompareHashAndPassword([]byte(three["s/hash"][2:]), []byte("does not fit")), nil)
-	r.changes("adoption with a new password", three, r.adopt(c, values{"p": "mine"}, false), "s/p", "s/hash", annotation+"sum")
+	r.equal(three["s/p"], "mine")
+	r.equal(bcrypt.CompareHashAndPassword([]byte(three["s/hash"][2:]), []byte("mine")), nil)
+	r.changes("dropped", two, three)
+	r.changes("upgrade", two, r.upgrade(c, nil))
+	r.changes("adoption with a new password", three, r.adopt(c, values{"p": "other"}, false), "s/p", "s/hash", annotation+"sum")
+}
+
+func TestADroppedPasswordStaysInEveryForm(t *testing.T) {
+	const own = `{{ .p | default (randAlphaNum 16) }}`
+	for name, text := range map[string]string{
+		"branch":    secret("s", `p: {{ if .Values.p }}{{ .Values.p }}{{ else }}`+random+`{{ end }}`),
+		"derived":   secret("s", `p: {{ .Values.p | default (randAlphaNum 32 | lower | trunc 12) }}`),
+		"in a URL":  `{{ $p := .Values.p | default (randAlphaNum 16) }}` + secret("s", `url: db://ann:{{ $p }}@db/shop`),
+		"of a user": secret("s", "users: |\n    #{{ range list (dict `name` `ann`) (dict `name` `bob` `p` .Values.p) (dict `name` `eve`) }}\n    {{ .name }}:"+own+"{{ end }}"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, c := newRelease(t), chart(t, files{"s.yaml": text, "d.yaml": deployment(checksum)})
+			r.upgrade(c, nil)
+			set := r.upgrade(c, values{"p": "Chosen-After-A-Leak"})
+			dropped := r.upgrade(c, nil)
+			for key, text := range set {
+				r.equal(dropped[key] == text || key == annotation+"sum", true)
+			}
+			r.changes("upgrade", dropped, r.upgrade(c, nil))
+		})
+	}
+}
+
+func TestAValueIsNewOnlyWhereItServesOneRevision(t *testing.T) {
+	object := func(kind, name, hook, value string) string {
+		return fmt.Sprintf("\n---\n{apiVersion: v1, kind: %s, metadata: {name: %q, annotations: {%s}}, data: {v: %q}}", kind, name, hook, value)
+	}
+	const v, hook = "{{ $v }}", "helm.sh/hook: pre-upgrade"
+	for text, isNew := range map[string]bool{
+		object("Job", "a", hook, v) + object("Backup", "b", hook, v):                    true,
+		object("Backup", "b-"+v, hook, ""):                                              true,
+		object("Job", "a-"+v, "", "") + object("ConfigMap", "b", "", v):                 true,
+		object("Job", "a-"+v, "", "") + object("Secret", "b-"+v, "", ""):                true,
+		object("Job", "a", "", v):                                                       false,
+		object("ConfigMap", "a", hook, v):                                               false,
+		object("Job", "a", hook, v) + object("Deployment", "b", "", v):                  false,
+		object("Job", "a-"+v, hook, v) + object("Secret", "b", hook, v):                 false,
+		object("Job", "a-"+v, "", "") + object("PersistentVolumeClaim", "b-"+v, "", ""): false,
+	} {
+		for _, expression := range []string{"randAlphaNum 12 | lower", "now | unixEpoch"} {
+			r, c := newRelease(t), chart(t, files{"a.yaml": "{{ $v := " + expression + " }}" + text})
+			one := fmt.Sprint(r.upgrade(c, nil))
+			// Release 0.4.0 has stored such a draw as one that stays.
+			for i := range r.state.Draws {
+				r.state.Draws[i].Volatile = false
+			}
+			two := fmt.Sprint(r.upgrade(c, nil))
+			if three := fmt.Sprint(r.upgrade(c, nil)); one != two != isNew || two != three != isNew {
+				t.Errorf("%s in %s: %s, %s, %s", expression, text, one, two, three)
+			}
+		}
+	}
 }
 
 func TestSecretOfARemovedFeatureWaitsForIt(t *testing.T) {

@@ -1,6 +1,7 @@
 package generated
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -34,6 +35,9 @@ func (r *run) readLive(survey *pass) (_ *live, err error) {
 	if r.Live != nil {
 		l.manifest.Objects, err = r.liveObjects(survey)
 	}
+	// The state knows the previous objects.
+	known := document{manifest: manifest.Manifest{Objects: slices.Clone(l.manifest.Objects)}}
+	l.manifest.Objects = slices.DeleteFunc(l.manifest.Objects, func(live manifest.Object) bool { return r.previous.has(live.ID) })
 	for _, from := range l.fields() {
 		for _, to := range survey.secretsFirst() {
 			if r.moves(to.fieldID, from.fieldID) {
@@ -49,7 +53,28 @@ func (r *run) readLive(survey *pass) (_ *live, err error) {
 		}
 	}
 	l.addPrevious(r)
+	l.addProvided(r, &known)
 	return l, err
+}
+
+// addProvided takes the text of each key of a Secret in which a draw follows a password of the values or of the chart.
+func (l *live) addProvided(r *run, known *document) {
+	lost := (&review{run: r, survey: l.survey, final: l.survey, live: l}).lost()
+	for _, f := range l.survey.secretsFirst() {
+		old := r.previous.field(f.fieldID)
+		// The text of a draw that leaves is no password for another place.
+		if old == nil || !f.inSecret() || slices.ContainsFunc(lost, func(at place) bool { return at.fieldID == f.fieldID }) {
+			continue
+		}
+		// A failed hook may have kept the previous text from reaching the Secret.
+		text := cmp.Or(known.field(f.fieldID), old).text
+		if slices.ContainsFunc(f.holes, func(h *hole) bool {
+			return h.lasting() && !r.hadDraw(h) && (len(f.holes) == 1 || !h.lacksItsName()) && align(f, text)[h] != ""
+		}) {
+			l.add(f.fieldID, text)
+			l.previous[f.fieldID] = true
+		}
+	}
 }
 
 func (h *hole) lacksItsName() bool {
@@ -61,7 +86,9 @@ func (h *hole) lacksItsName() bool {
 // liveObjects reads the objects that have holes, and the configuration that checksums may cover.
 func (r *run) liveObjects(survey *pass) (live []manifest.Object, err error) {
 	objects, names := survey.manifest.Objects, survey.maskedNames()
-	isApplied := func(object manifest.Object) bool { return object.ID.Name != "" && (r.Skips == nil || !r.Skips(object)) }
+	isApplied := func(object manifest.Object) bool {
+		return object.ID.Name != "" && !isOfEvent(object) && (r.Skips == nil || !r.Skips(object))
+	}
 	var ids []manifest.ID
 	checksums := false
 	for _, f := range survey.secretsFirst() {
@@ -120,8 +147,8 @@ func (l *live) at(f *field) *field {
 // known reports whether other objects of the release already use a call's draw.
 func (l *live) known(c *call) bool {
 	seen := l.survey.bySite[c.Site]
-	return seen != nil && seen.origin != nil && slices.ContainsFunc(seen.origin.Places, func(at place) bool {
-		return l.survey.field(at.fieldID) != nil && (l.field(at.fieldID) == nil || l.previous[at.fieldID])
+	return seen != nil && seen.origin != nil && slices.ContainsFunc(slices.Concat(seen.origin.Places, seen.origin.Former), func(at place) bool {
+		return l.survey.field(at.fieldID) != nil && (l.field(at.fieldID) == nil || l.previous[at.fieldID] && slices.Contains(seen.origin.Places, at))
 	})
 }
 
@@ -159,8 +186,9 @@ func (l *live) recover(survey *pass, given map[site]draw) {
 		stored := slices.IndexFunc(survey.run.State.Draws, func(d draw) bool {
 			return d.Site.Kind == c.Site.Kind && values[c] != "" && slices.Contains([]string{d.Value, d.Pinned, d.Superseded, marker(d.Value)}, values[c])
 		})
+		isDue := survey.run.NewRevision && survey.run.Origin < Alike && c.volatile()
 		switch d, ok := c.recovered(values[c], keys[c]); {
-		case l.known(c):
+		case l.known(c), isDue:
 		case stored >= 0 && (keys[c] == "" || survey.run.State.Draws[stored].hasKey()):
 			c.origin = &survey.run.State.Draws[stored]
 			given[c.Site] = *c.origin
@@ -168,7 +196,7 @@ func (l *live) recover(survey *pass, given map[site]draw) {
 			given[c.Site] = d
 		}
 		plain := slices.DeleteFunc(slices.Clone(c.holes), func(h *hole) bool { return h.plain != c })
-		l.replaced[c.Site] = len(plain) > 0 && !slices.ContainsFunc(plain, func(h *hole) bool { return l.at(h.field) != nil })
+		l.replaced[c.Site] = isDue || len(plain) > 0 && !slices.ContainsFunc(plain, func(h *hole) bool { return l.at(h.field) != nil })
 	}
 }
 
@@ -206,7 +234,7 @@ func (l *live) passwords(final *pass) (draws []draw) {
 		return nil
 	}
 	for _, f := range final.fields() {
-		if other := l.at(f); other == nil || other.text != f.text || !isSecret(f.Object) || !f.inData() || len(f.holes) > 0 {
+		if other := l.at(f); other == nil || other.text != f.text || !f.inSecret() || len(f.holes) > 0 {
 			continue
 		}
 		if text := unstructured.Replace(f.text); len(text) >= minTraceable && len(text) <= 256 && strings.HasPrefix(f.text, opening) && !final.run.stores(text) {

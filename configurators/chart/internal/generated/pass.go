@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 	"text/template"
-
-	"configurator.dev/chart/internal/manifest"
 )
 
 // maxCalls bounds the draws of one render.
@@ -159,14 +157,9 @@ func (c *call) volatile() bool {
 		// Such a time is compared with another, or appears only in the notes.
 		return c.Site.Kind == kindTime && len(c.holes) == 0
 	}
-	jobs := map[manifest.ID]bool{}
-	for _, h := range holes {
-		if h.field.Object.Kind == "Job" && h.field.Path == namePath {
-			jobs[h.field.Object] = true
-		}
-	}
+	namesJob := slices.ContainsFunc(holes, func(h *hole) bool { return h.field.namesJob() })
 	return c.Site.Kind.simple() && !slices.ContainsFunc(holes, func(h *hole) bool {
-		return !h.field.inPodMetadata() && !jobs[h.field.Object]
+		return h.field.guardsData() || !namesJob && !h.field.isOfEvent && !h.field.inPodMetadata()
 	})
 }
 
@@ -216,7 +209,7 @@ func (p *pass) layout(c *call, probed []fieldID) string {
 	if len(probed) > 0 {
 		parts = append(parts, len(p.calls))
 		for _, f := range p.fields() {
-			if isSecret(f.Object) && f.inData() {
+			if f.inSecret() {
 				parts = append(parts, f.fieldID)
 			}
 		}

@@ -40,7 +40,7 @@ func (l *live) pins(final, survey *pass) (pins []pin, err error) {
 		}
 		if other := l.at(f); other != nil && collapse(other.text) == collapse(replace(f)) {
 			unchanged = append(unchanged, f)
-		} else if other != nil || final.manifest.Objects[f.index].Annotation("helm.sh/hook") == "" {
+		} else if other != nil || !final.manifest.Objects[f.index].IsHook() {
 			same = false
 		}
 	}

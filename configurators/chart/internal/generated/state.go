@@ -102,6 +102,12 @@ type draw struct {
 // ingredient reports whether a draw is so short that the chart must assemble a secret from several.
 func (d *draw) ingredient() bool { return len(d.Value) < 3 || len(d.Value) <= 4 && d.Reach == repeated }
 
+// mayBeVolatile reports whether only a survey can tell. The places do not show which objects are hooks.
+func (d *draw) mayBeVolatile() bool {
+	has := func(test func(place) bool) bool { return slices.ContainsFunc(d.Places, test) }
+	return d.Site.Kind.simple() && len(d.Places) > 0 && !has(place.inSecret) && (has(place.namesJob) || !has(func(at place) bool { return isConfig(at.Object) }))
+}
+
 // value is the part of a draw that follows its field from one call site to another.
 type value struct {
 	Value string `json:"value"`
@@ -136,11 +142,12 @@ type usage struct {
 	LookedUp bool `json:"lookedUp,omitempty"`
 }
 
-// moved returns a usage with these places. It remembers a key that has left or has another content, but no line that has left a text.
+// moved returns a usage with these places. It remembers a key that has left or is empty, but no value that another text has replaced.
 func (p *pass) moved(u usage, places []place) usage {
 	former := slices.DeleteFunc(slices.Concat(u.Places, u.Former), func(at place) bool {
 		isInItem := strings.Contains(at.Path, "/#") && p.field(fieldID{at.Object, namePath}) != nil
-		return slices.ContainsFunc(places, at.same) || !at.whole() && (isInItem || p.field(at.fieldID) != nil)
+		f := p.field(at.fieldID)
+		return slices.ContainsFunc(places, at.same) || f != nil && (f.text != "" || !at.whole()) || isInItem && !at.whole()
 	})
 	return usage{Places: first(places, maxPlaces), Former: first(former, maxPlaces)}
 }

@@ -47,6 +47,9 @@ func (o Object) Annotation(name string) string {
 	return o.Text("metadata", "annotations", name)
 }
 
+// IsHook reports whether the object has Helm's annotation for hooks.
+func (o Object) IsHook() bool { return o.Annotation("helm.sh/hook") != "" }
+
 // Manifest is the result of a render.
 type Manifest struct {
 	// Objects has the ordinary objects in Helm's order of installation, and then the hooks.

@@ -104,7 +104,7 @@ func presenceOf(objects []manifest.Object, owned index) presence {
 	var others, workloads presence
 	lacksSecret := false
 	for _, object := range objects {
-		if isHook(object) || object.ID.Kind == "Job" {
+		if object.IsHook() || object.ID.Kind == "Job" {
 			continue
 		}
 		found := missing

@@ -17,6 +17,7 @@ import (
 // live reads objects for one call, each at most once in each way.
 type live struct {
 	cluster *configurator.Cluster
+	owner   *Owner
 	kinds   kinds
 	allows  func(manifest.ID) bool
 	// surveyed has answers of the server, which start no run. followed has tracked answers, which may come from the cache.
@@ -35,12 +36,12 @@ type question struct {
 	isFollowed bool
 }
 
-func newLive(cluster *configurator.Cluster, served kinds, namespace string, p parameters) *live {
+func newLive(cluster *configurator.Cluster, served kinds, owner *Owner, p parameters) *live {
 	has := func(option configurator.OnExisting) func(manifest.ID) bool {
 		return func(id manifest.ID) bool { return set.OnExisting(p.rules, id) == option }
 	}
 	return &live{
-		cluster: cluster, kinds: served, allows: func(id manifest.ID) bool { return p.allows(namespace, id) },
+		cluster: cluster, owner: owner, kinds: served, allows: func(id manifest.ID) bool { return p.allows(owner.Namespace, id) },
 		surveyed: index{}, followed: index{}, refused: map[manifest.ID]string{}, asked: map[question]bool{},
 		adopts: has(configurator.OnExistingAdopt), reuses: has(configurator.OnExistingCreateOnly),
 	}
@@ -72,6 +73,41 @@ func (l *live) read(survey []manifest.Object, follow []manifest.ID) error {
 	for i, result := range results {
 		if err := l.keep(questions[i], result); err != nil {
 			return err
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return l.inherit(questions)
+}
+
+// inherit gives the release the hooks that a deleted release has left, by changing their annotations in memory.
+// Only a deletion removes a record. A Secret stays with the namespace of its release.
+func (l *live) inherit(questions []question) error {
+	var hooks []manifest.Object
+	var requests []configurator.Request
+	for _, q := range questions {
+		hook, other := l.surveyed[q.id], *l.owner
+		if q.isFollowed {
+			hook = l.followed[q.id]
+		}
+		other.Name, other.Namespace = hook.Annotation(releaseName), hook.Annotation(releaseNamespace)
+		isAllowed := other.Namespace == l.owner.Namespace || q.id.Kind != "Secret" && isAddressable(other.Namespace)
+		if hook.IsHook() && !isMember(hook) && !l.owner.owns(hook) && isAddressable(other.Name) && isAllowed {
+			hooks = append(hooks, hook)
+			requests = append(requests, configurator.Request{Operation: other.recordName().Get(), OnError: configurator.OnErrorCatch})
+		}
+	}
+	results, err := l.cluster.ReadRequests(requests...)
+	for i, result := range results {
+		if fault := result.Error; fault != nil && fault.Kind == configurator.ResourcePermission {
+			continue
+		}
+		if record, err := result.Found(); err != nil {
+			return err
+		} else if record == "" {
+			annotations, _ := hooks[i].At("metadata", "annotations").(map[string]any)
+			annotations[releaseName], annotations[releaseNamespace] = l.owner.Name, l.owner.Namespace
 		}
 	}
 	return err

@@ -12,7 +12,7 @@ import (
 const adoptAll = `{"rules": [{"match": {"name": "a*"}, "onExisting": "Adopt"}]}`
 
 func TestObjectsWithoutHelmsMetadataKeepTheirValues(t *testing.T) {
-	for spec, notes := range map[configurator.JSON]string{`{}`: installed, `{"size": 2}`: installed} {
+	for spec, notes := range map[configurator.JSON]string{`{}`: installed, `{"size": 2}`: second} {
 		w := newWorld(t, files{"templates/hook.yaml": `{apiVersion: batch/v1, kind: Job, metadata: {name: a, annotations: {helm.sh/hook: post-install}}}`})
 		w.owner.Spec = spec
 		w.put(tree{"kind": "Secret", "metadata": tree{"name": "a"}, "data": tree{"password": []byte("in use")}})
@@ -41,7 +41,7 @@ func TestOtherUsersThanInTheLiveSecretStallAnAdoption(t *testing.T) {
 		w.fake.Input.Context.Parameters = adoptAll
 		w.fails("generates one for a/users")
 		w.owner.Annotations[keepAnnotation] = "a/users"
-		w.run(installed)
+		w.run(second)
 		users := w.objects["Secret a"].Text("stringData", "users")
 		w.equal(strings.Contains(users, "AAAA"), false)
 		w.equal(strings.Contains(users, "bob:BBBBBBBBBB\ncarl:"), strings.Contains(live, "bob"))

@@ -23,6 +23,9 @@ const (
 	abandonAnnotation    = "configurator.dev/abandon-set"
 )
 
+// Helm's annotations for the release of an object.
+const releaseName, releaseNamespace = "meta.helm.sh/release-name", "meta.helm.sh/release-namespace"
+
 // Owner is the watched object, which stands for one release.
 type Owner struct {
 	APIVersion string `json:"apiVersion"`
@@ -57,9 +60,9 @@ func (o *Owner) isAbandoned() bool { return strings.TrimSpace(o.Annotations[aban
 
 // owns applies Helm's rule of ownership to a live object. Helm does not mark its hooks.
 func (o *Owner) owns(live manifest.Object) bool {
-	name, namespace := live.Annotation("meta.helm.sh/release-name"), live.Annotation("meta.helm.sh/release-namespace")
+	name, namespace := live.Annotation(releaseName), live.Annotation(releaseNamespace)
 	isNamed := name == o.Name && namespace == o.Namespace
-	if isHook(live) {
+	if live.IsHook() {
 		return isNamed || name == "" && live.ID.Namespace == o.Namespace
 	}
 	return isNamed && live.Text("metadata", "labels", "app.kubernetes.io/managed-by") == "Helm"
@@ -67,17 +70,15 @@ func (o *Owner) owns(live manifest.Object) bool {
 
 // isInHelmRelease reports whether the object itself is part of Helm's release of its name.
 func (o *Owner) isInHelmRelease() bool {
-	return o.Annotations["meta.helm.sh/release-name"] == o.Name && o.Annotations["meta.helm.sh/release-namespace"] == o.Namespace
+	return o.Annotations[releaseName] == o.Name && o.Annotations[releaseNamespace] == o.Namespace
 }
-
-func isHook(object manifest.Object) bool { return object.Annotation("helm.sh/hook") != "" }
 
 func isMember(live manifest.Object) bool {
 	return live.Text("metadata", "labels", "applyset.kubernetes.io/part-of") != ""
 }
 
 func withoutHooks(objects []manifest.Object) []manifest.Object {
-	return slices.DeleteFunc(slices.Clone(objects), isHook)
+	return slices.DeleteFunc(slices.Clone(objects), manifest.Object.IsHook)
 }
 
 func idsOf(objects []manifest.Object) (ids []manifest.ID) {

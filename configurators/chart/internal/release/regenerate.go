@@ -111,7 +111,8 @@ func (r *run) checkRegenerated(keys []generated.Key, previous record.Record, nex
 		isNew := next.Generated.Fills(id, key.Name) && value(previous) != value(*next)
 		if !isNew && !next.Generated.Settles(key) {
 			return fmt.Errorf("cannot regenerate the key %q of the %s, because it has no random text that the host can replace; "+
-				"correct or remove this SECRET/KEY in the annotation %s", key.Name, id, regenerateAnnotation)
+				"correct or remove this SECRET/KEY in the annotation %s; for another value, set it in the spec, "+
+				"or edit the Secret if the chart looks it up", key.Name, id, regenerateAnnotation)
 		} else if isNew && value(previous) != "" && r.isFrozen(id, key.Name) {
 			return fmt.Errorf("cannot regenerate the key %q of the %s, because a rule keeps the host from writing it; "+
 				"change the rule, or remove this SECRET/KEY from the annotation %s", key.Name, id, regenerateAnnotation)

@@ -132,7 +132,7 @@ func (r *run) gather() (err error) {
 	served, errKinds := results[2].Kinds()
 	r.configurator, r.stored, r.helm = context.Configurator, record.Decode(secret), helmHeadOf(helm)
 	r.inputs = digestOf(r.chart.Packed, sorted(r.owner.Spec), sorted(context.Parameters))
-	r.live = newLive(r.cluster, served, r.owner.Namespace, r.parameters)
+	r.live = newLive(r.cluster, served, r.owner, r.parameters)
 	if err := errors.Join(errRecord, errHelm, errKinds); err != nil {
 		return err
 	}

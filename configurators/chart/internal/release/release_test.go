@@ -264,7 +264,7 @@ func TestAReplacedGeneratedValueGivesAWarning(t *testing.T) {
 	w.equal(len(w.run(second).Events), 0)
 	w.equal(len(w.owner.Status.Warnings), 1)
 	w.equal(w.warns("a generated value in id/id"), true)
-	w.owner.Spec = `{}`
+	w.owner.Spec = `{"bytes": true, "size": 2}`
 	w.run(third)
 	w.equal(len(w.owner.Status.Warnings), 0)
 }
@@ -318,7 +318,8 @@ func TestAChartsDemandForPasswordsAppliesOnlyIfOneWouldChange(t *testing.T) {
 		"templates/_guard.tpl": `{{- define "common.errors.upgrade.passwords.empty" -}}
 {{- if and (join "" .validationErrors) .context.Release.IsUpgrade }}{{ fail "refused" }}{{ end }}{{ end }}`,
 		"templates/secret.yaml": `{{ include "common.errors.upgrade.passwords.empty" (dict "context" . "validationErrors" (list "set pin")) }}
-{apiVersion: v1, kind: Secret, metadata: {name: a}, data: {password: "{{ .Values.pin | default (randAlphaNum 16) | b64enc }}"}}`,
+{apiVersion: v1, kind: Secret, metadata: {name: a}, data: {password: "{{ .Values.pin | default (randAlphaNum 16) | b64enc }}"
+  {{- if .Values.more }}, other: "{{ randAlphaNum 16 | b64enc }}"{{ end }} }}`,
 	})
 	w.run(installed)
 	password := w.password()
@@ -330,7 +331,9 @@ func TestAChartsDemandForPasswordsAppliesOnlyIfOneWouldChange(t *testing.T) {
 	w.owner.Spec = `{"pin": "hunter22"}`
 	w.run("4 install=false")
 	w.owner.Spec = ""
-	w.fails("a new value for the key password")
+	w.run("5 install=false")
+	w.owner.Spec = `{"more": true}`
+	w.fails("a new value for the key other")
 }
 
 // Users have such records, so never write the file again.

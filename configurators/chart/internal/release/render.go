@@ -129,6 +129,7 @@ func (r *run) produce(next record.Record, isNew bool, env *environment.Environme
 			r.output.Event(configurator.EventNormal, "CertificateRenewed", "the host has renewed the certificates that were past two thirds of their life")
 		}
 	}
+	rendered.Objects = r.withJobsOf(next, isNew, rendered.Objects)
 	next.Objects, next.Notes, next.Generated, next.Environment = rendered.Objects, r.redactor.Notes(rendered.Notes), drawn, seen
 	next.Secrets = hiddenByHost(next, r.owner, slices.Concat(drawn.Secrets(), r.values.Secrets))
 	return next, err
@@ -182,15 +183,16 @@ func (r *run) readFor(previous record.Record, objects []manifest.Object) error {
 	return r.live.read(added, set.Wanted(input))
 }
 
-// recoverable returns the source of generated values that the record lacks.
+// recoverable returns the source of the values that the record lacks. Of the objects that it knows, only Secrets can have any.
 func (r *run) recoverable(previous record.Record) func([]manifest.ID) ([]manifest.Object, error) {
 	known := indexOf(previous.Objects)
 	return func(ids []manifest.ID) (found []manifest.Object, err error) {
 		var named []manifest.Object
 		for _, id := range ids {
-			if id.Name != "" && known[id].Content == nil {
+			if id.Name != "" && (known[id].Content == nil || id.Kind == "Secret") {
 				named = append(named, manifest.Object{ID: id})
-			} else if id.Name == "" && len(known) == 0 && previous.Event != set.Install {
+			} else if id.Name == "" && len(known) == 0 && previous.Event != set.Install && r.applied == nil {
+				// Without Helm's manifest, only a list finds a random name.
 				if err := r.live.surveyKind(id); err != nil {
 					return nil, err
 				}
@@ -206,7 +208,7 @@ func (r *run) recoverable(previous record.Record) func([]manifest.ID) ([]manifes
 		}
 		for _, id := range sortedIDs(owned) {
 			nameless := manifest.ID{Group: id.Group, Kind: id.Kind, Namespace: id.Namespace}
-			if known[id].Content == nil && (slices.Contains(ids, id) || slices.Contains(ids, nameless)) {
+			if slices.Contains(ids, id) || slices.Contains(ids, nameless) {
 				found = append(found, owned[id])
 			}
 		}

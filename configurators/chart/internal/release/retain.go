@@ -33,7 +33,7 @@ func (k *retainer) around(pass environment.Pass) environment.Pass {
 		rendered, err := pass(funcs)
 		if isFirst && err == nil {
 			found := k.env.Found(idsOf(rendered.Objects))
-			maps.DeleteFunc(found, func(_ manifest.ID, live manifest.Object) bool { return isHook(live) || !k.owner.owns(live) })
+			maps.DeleteFunc(found, func(_ manifest.ID, live manifest.Object) bool { return live.IsHook() || !k.owner.owns(live) })
 			isFirst, k.retained = false, nil
 			err = k.retain(found, indexOf(rendered.Objects))
 		}
@@ -83,7 +83,7 @@ func (k *retainer) retain(found, rendered index) error {
 		case slices.Contains(idsOf(k.retained), object.ID):
 		case stored.Text("apiVersion") == object.Text("apiVersion"):
 			k.retained = append(k.retained, stored)
-		case k.owner.owns(live) && !isHook(live) && !isHook(object):
+		case k.owner.owns(live) && !live.IsHook() && !object.IsHook():
 			k.retained = append(k.retained, withLiveValues(object, live))
 		}
 	}

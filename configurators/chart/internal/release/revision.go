@@ -154,9 +154,7 @@ func (r *run) begin() (next record.Record, err error) {
 	isMovingIn := r.lastRevision() == 0 && !slices.ContainsFunc(withoutHooks(next.Objects), func(object manifest.Object) bool {
 		return r.owner.owns(r.live.surveyed[object.ID])
 	})
-	upgrade := number + 1
 	if isMovingIn {
-		upgrade = number
 		defer func() { next.Adoption = "the host has taken over the objects that the rules adopt" }()
 	} else {
 		r.output.Event(configurator.EventWarning, "RecordRebuilt",
@@ -168,5 +166,5 @@ func (r *run) begin() (next record.Record, err error) {
 			return next, err
 		}
 	}
-	return r.revise(record.Record{}, set.Upgrade, upgrade)
+	return r.revise(record.Record{}, set.Upgrade, number+1)
 }

@@ -22,7 +22,7 @@ func (r *release) content(o *object, run string) map[string]any {
 	if run != "" {
 		annotations[runAnnotation] = run
 	}
-	if !o.isHook() {
+	if !o.IsHook() {
 		child(metadata, "labels")["app.kubernetes.io/managed-by"] = "Helm"
 	}
 	if !o.isCustom() {

@@ -26,9 +26,12 @@ func (r *release) deletionHooks(event, prefix string) ([]configurator.Request, e
 		}
 		remove := resource.Delete(hook.ID.Namespace, hook.ID.Name)
 		run := request("run", resource.Apply(hook.ID.Namespace, hook.ID.Name, r.content(hook, ""), kubernetes.Force()))
-		run.ReadyWhen = configurator.WhenExists()
-		if hook.isTask() {
+		// A write to a terminating predecessor creates nothing. The host repeats it when that has gone.
+		run.ReadyWhen = configurator.When("!has(object.metadata.deletionTimestamp)")
+		if hook.isReplaced() {
 			requests = append(requests, request("replace", remove))
+		}
+		if hook.isTask() {
 			run.ReadyWhen = configurator.WhenHealthy()
 			if hook.is("", "Pod") {
 				run.ReadyWhen = configurator.When("object.status.phase == 'Succeeded'")

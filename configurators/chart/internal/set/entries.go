@@ -13,6 +13,9 @@ import (
 // transient starts the name of a transient entry. The host replaces the member when the name changes.
 const transient = "transient#"
 
+// anyRun takes the place of the run in the name of an action that stays. The host replaces that only when its turn has come.
+const anyRun = "hook"
+
 // entries collects at most one entry for each object.
 type entries struct {
 	*release
@@ -26,14 +29,18 @@ type entries struct {
 func (r *release) nodes(p Progress) ([]*node, []configurator.Request) {
 	e := &entries{release: r, progress: p, byID: map[manifest.ID]*node{}}
 	for i, phase := range p.Phases {
-		e.addPhase(phase, i < p.Finished)
+		e.addPhase(phase, i < p.Finished, p.Phases[i+1:])
 	}
 	for _, hook := range r.hooks {
 		switch {
 		case e.byID[hook.ID] != nil:
 		case hook.isTask() && !hook.goesAfter("hook-succeeded"):
 			e.keepTask(hook)
-		case !hook.isTransient() && slices.Contains(r.Renewed, hook.ID) && hook.has(preInstall, postInstall, preUpgrade, postUpgrade):
+		case hook.isAction():
+			if live, exists := e.Live[hook.ID]; exists && !hook.isTransient() && r.owns(hook, live) && hook.isOfRevisions() {
+				e.keep(hook, "")
+			}
+		case !hook.isTransient() && slices.Contains(r.Renewed, hook.ID) && hook.isOfRevisions():
 			e.add(hook, "")
 		case !hook.isTransient() && hook.has(preInstall, postInstall):
 			e.add(hook, "").entry.OnExisting = configurator.OnExistingCreateOnly
@@ -51,7 +58,7 @@ func (r *release) nodes(p Progress) ([]*node, []configurator.Request) {
 	return e.list, e.requests
 }
 
-func (e *entries) addPhase(phase string, isFinished bool) {
+func (e *entries) addPhase(phase string, isFinished bool, later []string) {
 	p := e.progress
 	sequence := e.sequence(phase, p)
 	gates := gatesOf(sequence)
@@ -66,6 +73,9 @@ func (e *entries) addPhase(phase string, isFinished bool) {
 		case hook.isTransient() && (isFinished || i < deleted):
 		case hook.isTask() && isDone:
 			e.keepTask(hook)
+		case hook.isAction() && isFinished && hook.has(later...):
+		case hook.isAction() && (isDone || isFinished):
+			e.keep(hook, run).phase = phase
 		case i == deleted:
 			n := e.add(hook, run+" failed")
 			n.phase, n.isGate = phase, true
@@ -76,6 +86,13 @@ func (e *entries) addPhase(phase string, isFinished bool) {
 			if n.isGate {
 				n.entry.ReadyWhen = configurator.Readiness{}
 			}
+			if n.isGate && hook.isAction() && !hook.isTask() {
+				// The host replaces the earlier object of such a gate. A rule must not do that to data.
+				n.entry.OnImmutable = configurator.OnImmutableFail
+				if hook.isReplaced() {
+					n.entry.OnImmutable = configurator.OnImmutableRecreate
+				}
+			}
 			if live, exists := e.Live[hook.ID]; exists && hook.isTask() && !isMember(live) && e.owns(hook, live) {
 				e.send("replace", hook, taskResource(hook).Delete(hook.ID.Namespace, hook.ID.Name, sameUID(live)))
 			}
@@ -83,14 +100,21 @@ func (e *entries) addPhase(phase string, isFinished bool) {
 	}
 }
 
-// keepTask keeps a task that has succeeded, for as long as it exists. The host never creates such an entry.
+// keep adds an action that is over. The host never creates such an entry.
+func (e *entries) keep(action *object, run string) *node {
+	n := e.add(action, run)
+	n.entry.OnExisting = configurator.OnExistingCreateOnly
+	return n
+}
+
+// keepTask keeps a task that has succeeded, for as long as it exists.
 func (e *entries) keepTask(task *object) {
 	live := e.Live[task.ID]
 	run := live.Annotation(runAnnotation)
 	if e.outcome(task, run) != succeeded {
 		return
 	}
-	e.add(task, run).entry.OnExisting = configurator.OnExistingCreateOnly
+	e.keep(task, run)
 	if seconds := task.At("spec", timeToLive); seconds != nil && live.At("spec", timeToLive) == nil {
 		body := map[string]any{"spec": map[string]any{timeToLive: seconds}}
 		e.send("expire", task, taskResource(task).Apply(task.ID.Namespace, task.ID.Name, body, sameUID(live)))
@@ -101,16 +125,18 @@ func (e *entries) add(o *object, run string) *node {
 	n := &node{object: o, entry: e.options(o)}
 	content := e.content(o, run)
 	// A change would run an expired Job again.
-	if e.progress.Readopted > 0 && !o.isTransient() && !o.is("batch", "Job") {
+	if e.progress.Readopted > 0 && !o.isTransient() && !o.isAction() && !o.is("batch", "Job") {
 		child(child(content, "metadata"), "annotations")[adoptionAnnotation] = strconv.Itoa(e.progress.Readopted)
 	}
 	// The host keeps whatever has this annotation, so it cannot stay if a rule decides otherwise.
-	if o.isKept() && !o.isHook() && n.entry.OnDelete != configurator.OnDeleteRetain {
+	if o.isKept() && !o.IsHook() && n.entry.OnDelete != configurator.OnDeleteRetain {
 		delete(child(child(content, "metadata"), "annotations"), resourcePolicy)
 	}
 	n.entry.Name, n.entry.Content = nameOf("", o), kubernetes.Content(content)
 	if o.isTransient() {
 		n.entry.Name = nameOf(transient+run+" ", o)
+	} else if o.isAction() {
+		n.entry.Name = nameOf(transient+anyRun+" ", o)
 	}
 	if e.progress.Claimed[o.ID.String()] && !o.isTask() && n.entry.OnExisting == configurator.OnExistingDefault {
 		n.entry.OnExisting = configurator.OnExistingAdopt
@@ -147,7 +173,7 @@ func (r *release) options(o *object) configurator.DesiredEntry {
 	entry := configurator.DesiredEntry{IgnoredPaths: slices.Clone(o.placeholders)}
 	switch {
 	case o.isDefinition():
-	case o.isHook() || o.isPassive() || o.intercepts():
+	case o.IsHook() || o.isPassive() || o.intercepts():
 		entry.ReadyWhen = configurator.WhenExists()
 	case o.is("batch", "Job"):
 		// Helm waits for Jobs only with --wait-for-jobs.
@@ -159,14 +185,14 @@ func (r *release) options(o *object) configurator.DesiredEntry {
 	if o.isTask() {
 		// A run ends as it has started.
 		entry.IgnoredPaths = []string{".spec"}
-	} else if o.isHook() {
+	} else if o.IsHook() {
 		// Helm replaces the whole object.
 		entry.OnConflict = configurator.OnConflictForce
-		if o.isPassive() && !o.isKept() && !o.isDefinition() {
+		if !o.isAction() && !o.isKept() && o.isPassive() {
 			entry.OnImmutable = configurator.OnImmutableRecreate
 		}
 	}
-	if !o.isTransient() && (o.isKept() || o.isHook()) {
+	if !o.isTransient() && (o.isKept() || o.IsHook()) {
 		entry.OnDelete = configurator.OnDeleteRetain
 	}
 	for _, rule := range r.Rules {

@@ -166,7 +166,7 @@ func (h *host) writes(want string) {
 		}
 		hidden := filter(due, func(entry configurator.DesiredEntry) bool {
 			o := h.objectOf(entry)
-			return !o.is("apps", "Deployment") && (!o.isHook() || entry.OnExisting == configurator.OnExistingCreateOnly)
+			return !o.is("apps", "Deployment") && (!o.IsHook() || entry.OnExisting == configurator.OnExistingCreateOnly)
 		})
 		if len(hidden) > 0 {
 			h.write(hidden)

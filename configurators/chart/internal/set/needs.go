@@ -49,7 +49,7 @@ func (r *release) markEarly(hooks []*object) {
 	visit(slices.Concat(hooks, filter(r.ordinary, func(o *object) bool { return o.isEarly })), func(o *object) []*object {
 		o.isEarly = true
 		next := slices.Concat(o.needs, providers[manifest.ID{Group: o.ID.Group, Kind: o.ID.Kind}], providers[manifest.ID{Namespace: o.ID.Namespace}])
-		if !o.isHook() && o.isWorkload() {
+		if !o.IsHook() && o.isWorkload() {
 			next, basics = append(next, basics...), nil
 		}
 		return next

@@ -11,7 +11,7 @@ import (
 	"configurator.dev/chart/internal/manifest"
 )
 
-const hookAnnotation, resourcePolicy = "helm.sh/hook", "helm.sh/resource-policy"
+const hookAnnotation, deletePolicy, resourcePolicy = "helm.sh/hook", "helm.sh/hook-delete-policy", "helm.sh/resource-policy"
 
 // The events of hooks, apart from tests.
 const (
@@ -32,6 +32,8 @@ type object struct {
 	needs []*object
 	// An early object does not wait for hooks, and hooks do not wait for a late one.
 	isEarly, isLate bool
+	// isRuled is true if a rule decides when the object is written or deleted.
+	isRuled bool
 }
 
 func objectOf(rendered manifest.Object, skipped []string) *object {
@@ -55,11 +57,11 @@ func (o *object) list(annotation string) []string {
 	return items
 }
 
-func (o *object) isHook() bool { return o.Annotation(hookAnnotation) != "" }
-
 func (o *object) has(events ...string) bool {
 	return slices.ContainsFunc(events, func(event string) bool { return slices.Contains(o.events, event) })
 }
+
+func (o *object) isOfRevisions() bool { return o.has(preInstall, postInstall, preUpgrade, postUpgrade) }
 
 func (o *object) isOnlyForRollbacks() bool {
 	return len(o.events) > 0 && !o.has(preInstall, postInstall, preUpgrade, postUpgrade, preDelete, postDelete)
@@ -76,12 +78,30 @@ func (o *object) weight() int {
 
 // goesAfter reports whether a hook has this deletion policy. No policy deletes an object that contains others.
 func (o *object) goesAfter(policy string) bool {
-	return slices.Contains(o.list("helm.sh/hook-delete-policy"), policy) && !o.isDefinition() && !o.is("", "Namespace")
+	return slices.Contains(o.list(deletePolicy), policy) && !o.isDefinition() && !o.is("", "Namespace")
 }
 
-func (o *object) isTask() bool { return o.isHook() && (o.is("batch", "Job") || o.is("", "Pod")) }
+func (o *object) isTask() bool { return o.IsHook() && (o.is("batch", "Job") || o.is("", "Pod")) }
 
-func (o *object) isTransient() bool { return o.isTask() || o.isHook() && o.goesAfter("hook-succeeded") }
+// isTransient reports whether the host deletes a hook when its run is past.
+func (o *object) isTransient() bool { return o.isTask() || o.IsHook() && o.goesAfter("hook-succeeded") }
+
+// isAction reports whether a hook is written only at its events. The host updates the others in place, and repairs them.
+func (o *object) isAction() bool {
+	isSetting := o.is("", "Secret", "ConfigMap", "ServiceAccount") || o.ID.Group == "rbac.authorization.k8s.io"
+	return o.IsHook() && !isSetting && (o.isTransient() || !o.isRuled)
+}
+
+// isReplaced reports whether an event deletes the hook's earlier object. That is Helm's default, which the host never applies to data.
+func (o *object) isReplaced() bool {
+	// Helm has deleted a hook that goes after a success, even if a later one has failed.
+	isAsked := o.Annotation(deletePolicy) == "" || o.goesAfter("before-hook-creation") || o.isTransient()
+	return o.isTask() || o.isAction() && isAsked && !o.holdsData()
+}
+
+func (o *object) holdsData() bool {
+	return o.isDefinition() || o.is("", "PersistentVolumeClaim", "PersistentVolume", "Namespace")
+}
 
 func (o *object) isKept() bool { return slices.Contains(o.list(resourcePolicy), "keep") }
 

@@ -20,17 +20,23 @@ type node struct {
 	isGate bool
 }
 
+// isLasting reports whether an entry is part of the set that an undo restores.
+func (n *node) isLasting() bool { return !n.isTransient() && !n.isAction() }
+
 // chain is the end of a sequence of hooks. A member that needs no write is ready regardless of its dependencies, so a successor waits for
 // the last gate too. It also waits for the last hook that stays, so that its entry is the same when the others have left.
-type chain struct{ lasting, gate, last *node }
+// Only a rule can keep an action that is over from being ready.
+type chain struct{ lasting, gate, action, last *node }
 
 func (c *chain) push(n *node) {
 	n.waitFor(c.lasting, c.gate, c.last)
 	c.last = n
 	if n.isGate {
 		c.gate = n
-	} else if !n.isTransient() {
+	} else if n.isLasting() {
 		c.lasting = n
+	} else if !n.isTransient() {
+		c.action = n
 	}
 }
 
@@ -44,7 +50,7 @@ func (n *node) waitFor(others ...*node) {
 
 // arrange orders the entries. Helm writes all ordinary objects without waiting, so they wait only for the passive ones among them.
 func arrange(nodes []*node) *configurator.DesiredSet {
-	ordinary := filter(nodes, func(n *node) bool { return !n.isHook() })
+	ordinary := filter(nodes, func(n *node) bool { return !n.IsHook() })
 	orderHooks(nodes, ordinary)
 	// An order replaces the dependencies between the entries that it names, so it omits those that have any.
 	passive := filter(ordinary, func(n *node) bool { return n.isPassive() && len(n.needs) == 0 && !n.is("", "Namespace") })
@@ -66,7 +72,7 @@ func arrange(nodes []*node) *configurator.DesiredSet {
 	}
 	for _, n := range nodes {
 		for _, needed := range n.needs {
-			if !n.isHook() || n.phase != "" {
+			if !n.IsHook() || n.phase != "" {
 				n.waitFor(byObject[needed])
 			}
 		}
@@ -87,7 +93,7 @@ func orderHooks(nodes, ordinary []*node) {
 	}
 	for _, n := range ordinary {
 		if !n.isEarly {
-			n.waitFor(hooks.lasting, hooks.gate)
+			n.waitFor(hooks.lasting, hooks.gate, hooks.action)
 		}
 	}
 	// A claim may be bound only when a hook uses it.
@@ -97,17 +103,17 @@ func orderHooks(nodes, ordinary []*node) {
 		if n.phase == "" || isPre(n.phase) {
 			continue
 		}
-		if !n.isTransient() && !hasLasting || n.isTransient() && !hasTransient || n.isGate && !hasGate {
+		if n.isLasting() && !hasLasting || !n.isLasting() && !hasTransient || n.isGate && !hasGate {
 			n.waitFor(awaited...)
 		}
-		hasLasting, hasTransient, hasGate = hasLasting || !n.isTransient(), hasTransient || n.isTransient(), hasGate || n.isGate
+		hasLasting, hasTransient, hasGate = hasLasting || n.isLasting(), hasTransient || !n.isLasting(), hasGate || n.isGate
 		hooks.push(n)
 	}
 }
 
 // deletionOrder lets an operator finalize its objects, and a workload stop while its permissions exist. An object precedes what it needs.
 func deletionOrder(nodes []*node) [][]string {
-	lasting := filter(nodes, func(n *node) bool { return !n.isTransient() })
+	lasting := filter(nodes, (*node).isLasting)
 	ranks := map[*object]int{}
 	var rank func(*object) int
 	rank = func(o *object) int {
@@ -115,7 +121,7 @@ func deletionOrder(nodes []*node) [][]string {
 			stages := []bool{o.isCustom(), o.isDefinition(), o.intercepts(), o.isWorkload(), !o.is("", "Namespace", "PersistentVolume"), true}
 			ranks[o] = slices.Index(stages, true) * len(lasting)
 			for _, needed := range o.needs {
-				if !needed.isTransient() {
+				if !needed.isTransient() && !needed.isAction() {
 					ranks[o] = min(ranks[o], rank(needed)-1)
 				}
 			}
@@ -130,7 +136,7 @@ func deletionOrder(nodes []*node) [][]string {
 	for _, key := range slices.Sorted(maps.Keys(byRank)) {
 		waves = append(waves, byRank[key])
 	}
-	return append(groups(filter(nodes, (*node).isTransient)), groups(waves...)...)
+	return append(groups(filter(nodes, func(n *node) bool { return !n.isLasting() })), groups(waves...)...)
 }
 
 // groups returns the names in each wave. It separates two large waves by a single entry.

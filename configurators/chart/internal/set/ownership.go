@@ -23,7 +23,7 @@ func (r *release) unclaimed(p Progress) []*object {
 		if o.isTask() && !o.has(preDelete, postDelete) {
 			return true
 		}
-		return p.Claimed[o.ID.String()] || !r.Adopt && !o.isHook() && !r.outlives(o)
+		return p.Claimed[o.ID.String()] || !r.Adopt && !o.IsHook() && !r.outlives(o)
 	})
 }
 
@@ -44,6 +44,12 @@ func (r *release) claim(p *Progress) error {
 		} else if o.has(preDelete, postDelete) {
 			return fmt.Errorf("%s: a hook would replace %s, which does not belong to the release; give the hook another name, or add %q to the parameter skipHooks",
 				o.Source, o.ID, o.ID.Name)
+		} else if name := live.Annotation(releaseName); name != "" && isMember(live) && o.has(p.pending()...) {
+			return fmt.Errorf("%s: the hook %s belongs to the release %.63s/%.53s; put .Release.Name into its name, or add %q to the parameter skipHooks",
+				o.Source, o.ID, live.Annotation(releaseNamespace), name, o.ID.Name)
+		} else if o.has(p.pending()...) && OnExisting(r.Rules, o.ID) == configurator.OnExistingDefault {
+			return fmt.Errorf("%s: the hook %s exists and does not belong to the release; delete it, or take it over with a rule that has `onExisting: Adopt`",
+				o.Source, o.ID)
 		}
 	}
 	return nil
@@ -54,7 +60,7 @@ func (r *release) owns(o *object, live manifest.Object) bool {
 		return live.Annotation(releaseName) == r.Name && live.Annotation(releaseNamespace) == r.Namespace
 	}
 	// Helm does not mark the release of a hook.
-	return o.isHook() && live.Annotation(hookAnnotation) != "" && !isMember(live) && (r.Adopt || o.ID.Namespace == r.Namespace)
+	return o.IsHook() && live.Annotation(hookAnnotation) != "" && !isMember(live) && (r.Adopt || o.ID.Namespace == r.Namespace)
 }
 
 func isMember(live manifest.Object) bool {

@@ -101,11 +101,11 @@ func (r *release) sequence(phase string, p Progress) []*object {
 	})
 }
 
-// gatesOf returns the hooks whose outcome the handler must see: the tasks, and the last one that the end of the phase deletes.
+// gatesOf returns the hooks whose outcome the handler must see: the actions, and the last one that the end of the phase deletes.
 func gatesOf(sequence []*object) []*object {
 	var gates []*object
 	for _, hook := range slices.Backward(sequence) {
-		if hook.isTask() || hook.isTransient() && len(gates) == 0 {
+		if hook.isAction() || hook.isTransient() && len(gates) == 0 {
 			gates = append(gates, hook)
 		}
 	}

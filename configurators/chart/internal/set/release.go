@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"configurator.dev/chart/internal/manifest"
+	configurator "configurator.dev/sdk"
 )
 
 // release is an input whose objects are sorted into ordinary ones and hooks.
@@ -28,6 +29,13 @@ func read(in Input) (*release, error) {
 	generated := map[string]int{}
 	for _, rendered := range in.Objects {
 		o := objectOf(rendered, in.SkipHooks)
+		if o.IsHook() && !o.isTransient() {
+			entry, isReplaced := r.options(o), o.isReplaced()
+			o.isRuled = entry.OnExisting == configurator.OnExistingCreateOnly || entry.OnDelete != configurator.OnDeleteRetain
+			if o.isRuled && isReplaced && o.has(preUpgrade, postUpgrade) {
+				r.warn("HookSkipped", "an upgrade does not create the hook %s again, because a rule sets its onExisting or onDelete", o.ID)
+			}
+		}
 		if prefix := o.Text("metadata", "generateName"); o.ID.Name == "" && prefix != "" {
 			generated[prefix]++
 			o.ID.Name = prefix[:min(len(prefix), 58)] + digest([]any{in.Namespace, in.Name, prefix, generated[prefix]})[:5]
@@ -35,7 +43,7 @@ func read(in Input) (*release, error) {
 		switch {
 		case o.is("", "Namespace") && o.ID.Name == in.Namespace:
 			r.warn("ObjectSkipped", "%s in %s is skipped, because a release cannot own its namespace", o.ID, o.Source)
-		case !o.isHook():
+		case !o.IsHook():
 			if err := o.checkPorts(); err != nil {
 				return r, err
 			}

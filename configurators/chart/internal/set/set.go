@@ -1,7 +1,10 @@
 // Package set turns a manifest into a desired set with Helm's meaning. Its functions are pure.
 //
-// Hooks are members. A task (a Job or a Pod) and a hook with the policy hook-succeeded are transient entries, which hold back their
-// dependents until the next set releases them. All other entries stay the same throughout a revision, so that an undo sees one set.
+// Hooks are members. Secrets, ConfigMaps, accounts and roles are kept like ordinary objects. Every other hook is an action, which is written
+// only at its events. A task is an action that can fail: a Job or a Pod.
+//
+// Actions and hooks with the policy hook-succeeded are transient entries, which hold back their dependents until the next set releases
+// them. All other entries stay the same throughout a revision, so that an undo sees one set.
 package set
 
 import (
@@ -81,7 +84,7 @@ func Wanted(in Input) []manifest.ID {
 		want(o, true)
 	}
 	for _, hook := range release.hooks {
-		want(hook, hook.isTask() && hook.has(preInstall, postInstall, preUpgrade, postUpgrade))
+		want(hook, hook.isAction() && hook.isOfRevisions())
 	}
 	for _, phase := range progress.pending() {
 		for _, gate := range gatesOf(release.sequence(phase, progress)) {
@@ -137,7 +140,7 @@ func Working(in Input) (manifest.ID, bool) {
 // Skips reports whether an object is a test or a skipped hook.
 func (in Input) Skips(rendered manifest.Object) bool {
 	o := objectOf(rendered, in.SkipHooks)
-	return o.isHook() && len(o.events) == 0
+	return o.IsHook() && len(o.events) == 0
 }
 
 // Unsupported returns the events that SkipHooks must list for these objects.

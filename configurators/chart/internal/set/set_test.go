@@ -149,7 +149,6 @@ func TestOnlyObjectsOfTheReleaseAreAdopted(t *testing.T) {
 		{"{keep: ' Keep'}", ours, false, true},
 		{"{keep: keep}", "{}", false, false},
 		{"{hook: pre-install}", "{hook: pre-install}", false, true},
-		{"{hook: pre-install}", "{}", true, false},
 	} {
 		h := newHost(t, "[Secret a: "+c.object+"]")
 		h.live[h.in.Objects[0].ID], h.in.Adopt = decode[shorthand](t, "[Secret a: "+c.live+"]").objects()[0], c.adopt
@@ -159,6 +158,37 @@ func TestOnlyObjectsOfTheReleaseAreAdopted(t *testing.T) {
 		h.in.Adopt = false
 		h.equal(h.build().Set.Entries[0], entry)
 	}
+}
+
+func TestAHookNeverReplacesAForeignObject(t *testing.T) {
+	h := newHost(t, "[Thing a: {hook: pre-install}]")
+	h.live[h.in.Objects[0].ID] = decode[shorthand](t, "[Thing a: {}]").objects()[0]
+	h.refuses("a rule that has `onExisting: Adopt`")
+}
+
+func TestOnlyAnActionWithoutDataIsReplaced(t *testing.T) {
+	for text, isReplaced := range map[string]bool{
+		"Thing a: {hook: pre-upgrade}": true, "Thing a: {hook: pre-upgrade, policy: hook-failed}": false,
+		"PersistentVolumeClaim a: {hook: pre-upgrade}": false, "Namespace a: {hook: pre-upgrade}": false,
+	} {
+		h := newHost(t, "["+text+"]").upgrade()
+		h.in.Rules = decode[[]Rule](t, `[{match: {}, onImmutable: Recreate}]`)
+		entry := h.build().Set.Entries[0]
+		h.equal([]any{entry.OnImmutable == configurator.OnImmutableRecreate, entry.OnDelete}, []any{isReplaced, configurator.OnDeleteRetain})
+		h.writes("a")
+		h.remove("a")
+		h.writes("")
+		h.has("")
+	}
+}
+
+func TestARuleMakesTheObjectsWaitForAnAction(t *testing.T) {
+	h := newHost(t, "[Thing backup: {hook: pre-upgrade}, Deployment web: {}]").upgrade()
+	h.in.Rules = decode[[]Rule](t, `[{match: {kind: Thing}, readyWhen: Healthy}]`)
+	h.states["backup"] = "Running"
+	h.writes("backup")
+	h.equal(h.last.Set.Entries[1].DependsOn, []string{h.last.Set.Entries[0].Name})
+	h.equal(h.last.Set.Entries[0].ReadyWhen == configurator.WhenHealthy(), true)
 }
 
 func TestOnlyALeftoverOfHelmMakesWayForATask(t *testing.T) {

@@ -292,11 +292,14 @@ impl Trace {
                 count: self.repeats.count.saturating_add(1),
                 holds_changes: self.repeats.holds_changes
                     || run.is_modified && (!run.has_news || *uid == self.uid),
+                follows_edit: false,
                 at: now,
             };
         } else if run.has_news && !self.is_fighting {
             self.repeats = Repeats::default();
         }
+        self.repeats.follows_edit =
+            run.is_modified && run.has_news && repeated.is_none() && self.runs <= ALLOWED_EDITS;
         // The guard's echoes need an explanation too.
         if repeated.is_none() && (!run.is_modified || self.repeats.count > 0) {
             return None;

@@ -13,7 +13,7 @@ mod leaving;
 mod moves;
 mod namespaces;
 mod objects;
-mod promises;
+pub(crate) mod promises;
 mod readiness;
 mod recovery;
 mod refusals;

@@ -1,6 +1,7 @@
 //! The hosts in real Pods, with the Helm chart and the printed roles, and workloads in real containers.
 
 mod causes;
+mod charts;
 mod confinement;
 mod containers;
 mod node;

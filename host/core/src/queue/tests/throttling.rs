@@ -13,6 +13,7 @@ fn looping(mut harness: Harness) -> Harness {
         Repeats {
             count: 13,
             holds_changes: false,
+            follows_edit: false,
             at: harness.now,
         },
     );

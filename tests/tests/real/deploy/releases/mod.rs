@@ -4,6 +4,7 @@ mod audit;
 mod infrastructure;
 mod lifecycle;
 mod moving;
+mod oracle;
 mod public;
 mod scene;
 

@@ -8,7 +8,7 @@
 mod admission;
 mod always;
 mod combination;
-pub(super) mod dice;
+pub(crate) mod dice;
 mod disturbances;
 mod interventions;
 mod journal;
