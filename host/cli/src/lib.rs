@@ -153,8 +153,8 @@ enum Command {
     Suspend(ConfiguratorArgs),
     /// Resume a suspended Configurator.
     Resume(ConfiguratorArgs),
-    /// Pin a Configurator to its previous module.
     Rollout(rollout::RolloutArgs),
+    /// Pin a Configurator to its previous module.
     Rollback(rollback::RollbackArgs),
     /// Inspect and control the machines of objects.
     Flow(flow::FlowArgs),

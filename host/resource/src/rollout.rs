@@ -1,5 +1,6 @@
 //! How a new module reaches the objects, and how far it has come.
 
+use configurator_core::digest::digest_of;
 use kube::core::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -17,7 +18,7 @@ pub struct RolloutSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-kubernetes-map-type" = "atomic"))]
     pub rehearse: Option<RehearseSpec>,
-    /// The upgrade that may proceed although its rehearsal holds it, as `FROM..REVISION` with the names in `status.rollout`. `configurator rollout approve` sets it.
+    /// The upgrade that may proceed although its rehearsal holds it, as `status.rollout.message` names it. `configurator rollout approve` sets it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub approved: Option<String>,
     /// Raise this number to try a module again that the hosts have rolled back. `configurator rollout retry` raises it.
@@ -244,11 +245,26 @@ pub struct CohortStatus {
 }
 
 impl RolloutStatus {
-    /// Returns the value of `approved` for this rollout. It names both revisions, because the effects depend on both.
+    /// Returns the value of `approved` for this rollout. It names both revisions, and the kinds and numbers of the rehearsed deletions.
     #[doc(hidden)]
     #[must_use]
     pub fn approval(&self) -> String {
-        format!("{}..{}", self.from, self.revision)
+        let effects = self
+            .rehearsal
+            .iter()
+            .flat_map(|rehearsal| &rehearsal.effects);
+        let deletions = effects.filter(|group| group.effect == EffectSpec::Delete);
+        let deletions = Vec::from_iter(deletions.map(EffectStatus::phrase));
+        let mut approval = format!("{}..{}", self.from, self.revision);
+        if !deletions.is_empty() {
+            approval.push('-');
+            approval.extend(
+                digest_of(deletions.iter().map(String::as_bytes))
+                    .chars()
+                    .take(8),
+            );
+        }
+        approval
     }
 }
 

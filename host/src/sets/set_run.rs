@@ -125,6 +125,13 @@ impl<'a> SetRun<'a> {
             AttemptEnd::Waiting(_) | AttemptEnd::Complete => {}
         }
         let now = self.context.clock.now();
+        let outcome = match outcome {
+            AttemptEnd::Waiting(at) if set.forget_unwatched_gates() => {
+                let soon = now.after(super::pre_terminate::POLL_INTERVAL);
+                AttemptEnd::Waiting(Some(at.map_or(soon, |at| at.min(soon))))
+            }
+            outcome => outcome,
+        };
         match self.context.sets.put(set, inbox, now) {
             true => AttemptEnd::Waiting(Some(now)),
             false => outcome,

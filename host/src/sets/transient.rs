@@ -12,7 +12,7 @@ use configurator_core::graph::deletion::{DeletionInput, DeletionState, Terminati
 use configurator_core::graph::entry::{OnExisting, OnImmutable};
 use configurator_core::graph::labels::hook_of;
 use configurator_core::graph::members::Members;
-use configurator_core::graph::observation::{Presence, Rejection, RejectionKind};
+use configurator_core::graph::observation::{MemberOwner, Presence, Rejection, RejectionKind};
 use configurator_core::graph::plan::{Action, EntryState, Plan, PlanInput, SetState, plan};
 
 use super::jobs::can_complete;
@@ -135,6 +135,28 @@ impl LiveSet {
                 *action = Action::Delete(node.key.clone(), uid.clone());
             }
         }
+    }
+
+    /// Forgets the terminating objects of gates that no watch of the set follows, such as a hook of an earlier release. Returns whether
+    /// there are any, in which case the host must look again soon.
+    pub(super) fn forget_unwatched_gates(&mut self) -> bool {
+        let mut has_any = false;
+        let desired = self.desired.iter();
+        let entries = desired.flat_map(|set| {
+            set.checked
+                .set
+                .entries
+                .iter()
+                .zip(set.checked.graph.entries())
+        });
+        for (_, node) in entries.filter(|(entry, _)| is_gate(entry)) {
+            let found = &mut self.members.get_mut(&node.key).observation.found;
+            if matches!(found, Presence::Present(present) if present.is_terminating && present.owner == MemberOwner::Unowned)
+            {
+                (*found, has_any) = (Presence::Unknown, true);
+            }
+        }
+        has_any
     }
 
     /// Keeps plans from creating the members of transient entries with `create-only`.

@@ -68,7 +68,7 @@ func (v *review) check() error {
 			if isChanged || isUnseen {
 				v.settled = append(v.settled, key)
 			}
-		case isChanged && (isNewChart || live != nil):
+		case isChanged && (isNewChart || live != nil), slices.Contains(v.live.unclear, key):
 			conflict.Changed = union(conflict.Changed, []Key{key})
 		case isAdded && len(dropped) > 0:
 			conflict.Added, conflict.Dropped = union(conflict.Added, []Key{key}), union(conflict.Dropped, dropped)

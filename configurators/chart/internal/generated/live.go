@@ -2,6 +2,7 @@ package generated
 
 import (
 	"cmp"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -20,6 +21,8 @@ type live struct {
 	found map[*call]bool
 	// previous has the fields that come from the previous objects, and moved those that a person has given to another key.
 	previous, moved map[fieldID]bool
+	// unclear has the keys in which the end of a provided password is in doubt.
+	unclear []Key
 }
 
 // add makes a text the live content of a field.
@@ -68,13 +71,25 @@ func (l *live) addProvided(r *run, known *document) {
 		}
 		// A failed hook may have kept the previous text from reaching the Secret.
 		text := cmp.Or(known.field(f.fieldID), old).text
-		if slices.ContainsFunc(f.holes, func(h *hole) bool {
-			return h.lasting() && !r.hadDraw(h) && (len(f.holes) == 1 || !h.lacksItsName()) && align(f, text)[h] != ""
-		}) {
+		found := align(f, text)
+		maps.DeleteFunc(found, func(h *hole, word string) bool {
+			return word == "" || !h.lasting() || r.hadDraw(h) || len(f.holes) > 1 && h.lacksItsName()
+		})
+		if slices.ContainsFunc(f.holes, func(h *hole) bool { return found[h] != "" && !h.endsAlike(text, found[h]) }) {
+			l.unclear = append(l.unclear, f.key())
+		} else if len(found) > 0 {
 			l.add(f.fieldID, text)
 			l.previous[f.fieldID] = true
 		}
 	}
+}
+
+// endsAlike reports whether the character after a hole occurs as often in the rest of both lines. Otherwise the word may be cut short.
+func (h *hole) endsAlike(other, word string) bool {
+	_, theirs, _ := strings.Cut(other, word)
+	theirs, _, _ = strings.Cut(unstructured.Replace(theirs), "\n")
+	ours, _, _ := strings.Cut(unstructured.Replace(h.field.text[h.end:]), "\n")
+	return ours == "" || strings.Count(ours, ours[:1]) == strings.Count(theirs, ours[:1])
 }
 
 func (h *hole) lacksItsName() bool {

@@ -112,9 +112,11 @@ func presenceOf(objects []manifest.Object, owned index) presence {
 		if exists && live.At("metadata", "deletionTimestamp") == nil {
 			found = present
 		}
+		// The host leaves these behind while they have contents.
+		isContainer := object.ID.Kind == "CustomResourceDefinition" || object.ID.Kind == "Namespace"
 		lacksSecret = lacksSecret || found == missing && object.ID.Kind == "Secret"
 		switch {
-		case exists && !isMember(live) && object.Annotation("helm.sh/resource-policy") == "keep":
+		case exists && !isMember(live) && (object.Annotation("helm.sh/resource-policy") == "keep" || isContainer):
 		case object.ID.Group == "apps":
 			workloads = max(workloads, found)
 		default:

@@ -88,3 +88,29 @@ func TestATakeoverCreatesNoJobAndTheNextRevisionDoes(t *testing.T) {
 	w.run(second)
 	w.equal(w.objects["Job seed"].Annotation(onceAnnotation), "2")
 }
+
+func TestADroppedPasswordIsNeverCutShort(t *testing.T) {
+	w := newWorld(t, files{"templates/secret.yaml": `{apiVersion: v1, kind: Secret, metadata: {name: a},
+  stringData: {url: "pg://app:{{ .Values.pin | default (randAlphaNum 12) }}@db{{ .Values.size }}/x"}}`})
+	w.owner.Spec = `{"pin": "Aaa@bb111"}`
+	w.run(installed)
+	w.owner.Spec = `{"size": 2}`
+	w.fails("the generated value of a/url would change")
+	w.owner.Spec = `{}`
+	w.run(second)
+	w.equal(w.objects["Secret a"].Text("stringData", "url"), "pg://app:Aaa@bb111@db1/x")
+}
+
+func TestALeftoverDefinitionIsNoRelease(t *testing.T) {
+	w := newWorld(t, files{
+		"templates/web.yaml":    `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: things.example.org}}`,
+		"templates/secret.yaml": `{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}`,
+	})
+	w.run(installed)
+	delete(w.objects, "ConfigMap a")
+	delete(w.objects["CustomResourceDefinition things.example.org"].At("metadata").(tree), "namespace")
+	w.orphan()
+	w.recreateOwner()
+	clear(w.fake.Secrets)
+	w.equal(hasEvent(w.run(installed), "RecordRebuilt"), false)
+}

@@ -1,6 +1,7 @@
 package set
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -103,7 +104,8 @@ func (e *entries) addPhase(phase string, isFinished bool, later []string) {
 // keep adds an action that is over. The host never creates such an entry.
 func (e *entries) keep(action *object, run string) *node {
 	n := e.add(action, run)
-	n.entry.OnExisting = configurator.OnExistingCreateOnly
+	// Without a condition, the entry would remain a gate.
+	n.entry.OnExisting, n.entry.ReadyWhen = configurator.OnExistingCreateOnly, cmp.Or(n.entry.ReadyWhen, configurator.WhenHealthy())
 	return n
 }
 

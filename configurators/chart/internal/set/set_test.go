@@ -182,6 +182,14 @@ func TestOnlyAnActionWithoutDataIsReplaced(t *testing.T) {
 	}
 }
 
+func TestADefinitionThatIsAHookHoldsNothingBackForEver(t *testing.T) {
+	h := newHost(t, "[CustomResourceDefinition things: {hook: pre-install}]")
+	crd := &h.in.Objects[0]
+	crd.ID.Group, crd.Content["apiVersion"] = "apiextensions.k8s.io", "apiextensions.k8s.io/v1"
+	h.writes("things")
+	h.equal(h.last.Set.Entries[0].ReadyWhen == configurator.WhenHealthy(), true)
+}
+
 func TestARuleMakesTheObjectsWaitForAnAction(t *testing.T) {
 	h := newHost(t, "[Thing backup: {hook: pre-upgrade}, Deployment web: {}]").upgrade()
 	h.in.Rules = decode[[]Rule](t, `[{match: {kind: Thing}, readyWhen: Healthy}]`)

@@ -1854,7 +1854,7 @@ spec:
                       approved:
                         description: >-
                           The upgrade that may proceed although its rehearsal holds it, as
-                          `FROM..REVISION` with the names in `status.rollout`. `configurator rollout approve` sets it.
+                          `status.rollout.message` names it. `configurator rollout approve` sets it.
                         nullable: true
                         type: string
                       attempt:
@@ -2087,7 +2087,7 @@ spec:
                         approved:
                           description: >-
                             The upgrade that may proceed although its rehearsal holds it, as
-                            `FROM..REVISION` with the names in `status.rollout`. `configurator rollout approve` sets it.
+                            `status.rollout.message` names it. `configurator rollout approve` sets it.
                           nullable: true
                           type: string
                         attempt:
@@ -5742,7 +5742,7 @@ spec:
                       approved:
                         description: >-
                           The upgrade that may proceed although its rehearsal holds it, as
-                          `FROM..REVISION` with the names in `status.rollout`. `configurator rollout approve` sets it.
+                          `status.rollout.message` names it. `configurator rollout approve` sets it.
                         nullable: true
                         type: string
                       attempt:
@@ -5975,7 +5975,7 @@ spec:
                         approved:
                           description: >-
                             The upgrade that may proceed although its rehearsal holds it, as
-                            `FROM..REVISION` with the names in `status.rollout`. `configurator rollout approve` sets it.
+                            `status.rollout.message` names it. `configurator rollout approve` sets it.
                           nullable: true
                           type: string
                         attempt:

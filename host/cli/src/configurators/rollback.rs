@@ -28,6 +28,9 @@ pub fn rollback(args: &RollbackArgs) -> anyhow::Result<ExitCode> {
         let name = found.key();
         let target = control::roll_back(client, &found, args.to.as_deref()).await?;
         outln!("{NAME}{name}{NAME:#} is pinned to {target}");
+        if found.spec.sets.is_some() {
+            outln!("that module deletes the members that it does not return, unless they are retained");
+        }
         if found.spec.module.source.is_some() {
             outln!("edits of the source code have no effect while the pin lasts, and Ready is false while the text differs");
         }

@@ -168,6 +168,14 @@ pub(crate) fn rollback_target(
             )),
         }
     });
+    // The revision before a pinned one is the one that a person has abandoned.
+    let pin = (found.spec.module.digest.as_ref())
+        .filter(|pin| found.annotations().get(ROLLBACK_ANNOTATION) == Some(pin));
+    if let (None, Some(pin), Some(_)) = (to, pin, &found.spec.module.rollout.rehearse) {
+        return Err(Error::conflict(format!(
+            "{name} is already pinned to {pin}"
+        )));
+    }
     let Some((target, revision)) = to.map(|digest| (digest.to_owned(), None)).or(default) else {
         return Err(Error::conflict(format!(
             "{name} has no previous module; pass --to with a digest from `configurator inspect`"

@@ -364,8 +364,27 @@ impl DryRunKubernetes {
         let target = (Target::Object(&request.group, kind), object.to_string());
         self.journal
             .record(action, target, (fields, unredacted), effect.approximate);
+        if let (Some(before), Some(after)) = (&effect.before, &effect.after)
+            && object.group_kind() == ("apps", "StatefulSet")
+            && sheds_claims(before, after)
+        {
+            let claims = (
+                Target::Object("", "PersistentVolumeClaim"),
+                format!("the claims of the Pods that leave {object}"),
+            );
+            (self.journal).record(ChangeAction::Delete, claims, (Vec::new(), None), None);
+        }
         true
     }
+}
+
+/// Returns whether Kubernetes deletes claims after this change of a StatefulSet.
+fn sheds_claims(before: &Value, after: &Value) -> bool {
+    let replicas = |object: &Value| object.pointer("/spec/replicas").and_then(Value::as_u64);
+    let policy = after.pointer("/spec/persistentVolumeClaimRetentionPolicy/whenScaled");
+    policy.is_some_and(|policy| policy == "Delete")
+        && after.pointer("/spec/volumeClaimTemplates/0").is_some()
+        && replicas(after) < replicas(before)
 }
 
 #[async_trait]

@@ -186,19 +186,20 @@ impl Candidate {
             .map(String::as_str)
     }
 
+    /// An approval of deletions also covers a rehearsal that has found none.
     fn is_approved(&self) -> bool {
-        self.spec().approved == Some(self.proposed.approval())
+        (self.spec().approved.as_ref())
+            .is_some_and(|approved| approved.starts_with(&self.proposed.approval()))
     }
 
-    /// Returns whether the rehearsal was of another generation. The edit that approves it needs no second one.
+    /// Returns whether the rehearsal was of another generation. That includes an approval, because the objects may have changed since.
     pub(super) fn is_rehearsal_outdated(&self) -> bool {
         let rehearsed = self
             .proposed
             .rehearsal
             .as_ref()
             .map(|rehearsal| rehearsal.generation);
-        rehearsed.is_none()
-            || rehearsed != self.basis.declared.metadata.generation && !self.is_approved()
+        rehearsed.is_none() || rehearsed != self.basis.declared.metadata.generation
     }
 
     /// Starts the rehearsal again, unless the rollout is past it.

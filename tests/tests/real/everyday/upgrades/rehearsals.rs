@@ -149,7 +149,7 @@ async fn a_held_revision_waits_for_its_own_approval_through_restarts_and_broken_
     site.restart(Some(&revision(1, 2, &rehearse()))).await?;
     let held = site.until("/rollout/stage", "Held").await?;
     let name = text(&held, "/rollout/revision");
-    let approval = format!("{}..{name}", text(&held, "/rollout/from"));
+    let approval = text(&held, "/rollout/message").rsplit(' ').next().unwrap();
     let summary = "1 unchanged; 2 delete a PersistentVolumeClaim; 2 restart a Deployment (/spec/template/spec/containers/0/image)";
     assert!(
         site.condition("Ready").await?.starts_with(&format!(
@@ -359,5 +359,48 @@ async fn an_earlier_approval_does_not_cover_a_revert() -> Result<()> {
         "{ready}"
     );
     assert_eq!(site.all(CLAIM).await?.len(), 1);
+    site.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_approval_covers_only_the_deletions_that_its_rehearsal_showed() -> Result<()> {
+    let site = Site::start(15, 1, &rehearse()).await?;
+    let sets = [json!([page("red"), claim()]), json!([page("red")])];
+    site.owners(1, &sets).await?;
+    site.declare(&revision(1, 2, &rehearse())).await?;
+    site.until("/rollout/stage", "Held").await?;
+    site.owners(2, &sets).await?;
+    for claims in [2, 0] {
+        control::approve(&site.client(), &site.configurator().await?, None).await?;
+        site.pass(20).await?;
+        assert_eq!(site.all(CLAIM).await?.len(), claims);
+    }
+    site.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn claims_that_go_with_fewer_replicas_are_a_deletion() -> Result<()> {
+    let site = Site::start(16, 1, &rehearse()).await?;
+    let sets = [2, 1].map(|replicas| {
+        let mut spec = web("db:1")["object"]["spec"].take();
+        spec["replicas"] = json!(replicas);
+        spec["persistentVolumeClaimRetentionPolicy"] = json!({"whenScaled": "Delete"});
+        spec["volumeClaimTemplates"] =
+            json!([{"metadata": {"name": "data"}, "spec": claim()["object"]["spec"]}]);
+        let mut database = member(
+            ("apps/v1", "StatefulSet"),
+            "{name}-db",
+            json!({"spec": spec}),
+        );
+        database["readyWhen"] = json!("exists");
+        json!([database])
+    });
+    site.owners(1, &sets).await?;
+    site.declare(&revision(1, 2, &rehearse())).await?;
+    let status = site.until("/rollout/stage", "Held").await?;
+    assert!(
+        text(&status, "/rollout/message").contains("1 deletes a PersistentVolumeClaim"),
+        "{status}"
+    );
     site.stop().await
 }

@@ -36,15 +36,17 @@ pub enum Kind {
     Job,
     Pod,
     Run,
+    Service,
     Secret,
     ConfigMap,
     PersistentVolumeClaim,
 }
 
-pub const KINDS: [(&str, Kind); 6] = [
+pub const KINDS: [(&str, Kind); 7] = [
     ("batch/v1", Kind::Job),
     ("v1", Kind::Pod),
     ("example.org/v1", Kind::Run),
+    ("v1", Kind::Service),
     ("v1", Kind::Secret),
     ("v1", Kind::ConfigMap),
     ("v1", Kind::PersistentVolumeClaim),
@@ -77,7 +79,7 @@ impl Object {
 
     /// Returns whether the creation of the object does something.
     pub const fn acts(&self) -> bool {
-        self.is_task() || matches!(self.kind, Kind::Run)
+        self.is_task() || matches!(self.kind, Kind::Run | Kind::Service)
     }
 
     pub fn varies(&self) -> bool {
@@ -96,7 +98,7 @@ impl Object {
     }
 
     fn draw(dice: &Dice, number: usize, is_hook: bool) -> Self {
-        use Kind::{ConfigMap, Job, PersistentVolumeClaim, Pod, Run, Secret};
+        use Kind::{ConfigMap, Job, PersistentVolumeClaim, Pod, Run, Secret, Service};
         let kind = match is_hook {
             true => dice.pick(&[
                 Job,
@@ -106,6 +108,7 @@ impl Object {
                 Run,
                 Run,
                 Run,
+                Service,
                 Secret,
                 ConfigMap,
                 PersistentVolumeClaim,
@@ -192,6 +195,7 @@ impl Object {
             }
             Kind::Pod => format!("spec: {pod}"),
             Kind::Run => "spec: {}".to_owned(),
+            Kind::Service => "spec: {clusterIP: None}".to_owned(),
             Kind::Secret => format!("stringData: {{{value} }}"),
             Kind::ConfigMap => format!("data: {{{value} }}"),
             Kind::PersistentVolumeClaim => {

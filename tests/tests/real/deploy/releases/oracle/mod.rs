@@ -41,7 +41,7 @@ async fn the_host_runs_what_helm_runs_and_nothing_else() -> Result<()> {
             cluster.kubectl("create -f -", RUNS);
             cluster.kubectl("wait --for=condition=Established crd --all", "");
             let rules = configurator["spec"]["capabilities"]["kubernetes"].as_array_mut().unwrap();
-            for (group, resources) in [("", &["configmaps", "secrets", "pods", "persistentvolumeclaims"][..]), ("batch", &["jobs"]), ("example.org", &["runs"])] {
+            for (group, resources) in [("", &["configmaps", "secrets", "pods", "services", "persistentvolumeclaims"][..]), ("batch", &["jobs"]), ("example.org", &["runs"])] {
                 rules.push(json!({"apiGroups": [group], "resources": resources, "namespaces": ["*"], "verbs": ["get", "apply", "delete", "watch"]}));
             }
             Ok(())
