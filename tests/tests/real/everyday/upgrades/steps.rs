@@ -28,7 +28,6 @@ async fn each_object_restarts_once_in_its_step_whatever_happens_to_the_hosts() -
         }
         site.owners(5, &[json!([web("web:1")]), json!([web("web:2")])])
             .await?;
-        site.take_writes();
         site.declare(&revision(dice.pick(&[1, 2]), 2, &in_steps()))
             .await?;
         let disturb = async |site: &mut Site| {
@@ -59,15 +58,10 @@ async fn each_object_restarts_once_in_its_step_whatever_happens_to_the_hosts() -
         disturb(&mut site).await?;
         site.pass(20).await?;
         assert_eq!(site.with("web:2").await?.len(), 5, "seed {seed}");
-        let writes = site.take_writes();
-        assert_eq!(
-            writes
-                .iter()
-                .filter(|write| write.contains("deployments"))
-                .count(),
-            5,
-            "seed {seed}: {writes:?}"
-        );
+        // A host that is killed during a write may send it again, which restarts nothing.
+        for (name, web) in site.all(crate::everyday::DEPLOYMENT).await? {
+            assert_eq!(web["metadata"]["generation"], 2, "seed {seed}: {name}");
+        }
         assert!(
             site.condition("Ready").await?.starts_with("True Running"),
             "seed {seed}"
