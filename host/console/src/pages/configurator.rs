@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use configurator_host::resource::{
-    Configurator, ConfiguratorStatus, CountsStatus, RehearsalStatus, RolloutStatus, StageStatus,
-    kind_of,
+    Configurator, ConfiguratorStatus, CountsStatus, RehearsalStatus, RolloutStatus, kind_of,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use maud::{Markup, html};
@@ -142,19 +141,13 @@ fn missing_permissions(
 }
 
 fn rehearsal(rollout: &RolloutStatus) -> Markup {
-    let tone = match rollout.stage {
-        StageStatus::Rehearsing | StageStatus::Canary => Tone::Active,
-        StageStatus::Held => Tone::Waiting,
-        StageStatus::Halted => Tone::Bad,
-        StageStatus::Promoted => Tone::Good,
-    };
     let phrases = Vec::from_iter(rollout.rehearsal.iter().flat_map(RehearsalStatus::phrases));
     let step = rollout
         .step
         .map(|step| format!(", in step {step}"))
         .unwrap_or_default();
     let body = html! {
-        p { (tone.badge(&format!("{:?}", rollout.stage))) " " code { (rollout.revision) } " replaces " code { (rollout.from) } (step) }
+        (facts(&[("Stage", format!("{:?}{step}", rollout.stage)), ("Revision", rollout.revision.clone()), ("Replaces", rollout.from.clone())]))
         @if !phrases.is_empty() {
             (table(&["Rehearsal", "Paths", "For example"], &phrases, |(phrase, effect)| html! {
                 td { (phrase) }

@@ -135,17 +135,18 @@ pub async fn roll_back(
     to: Option<&str>,
 ) -> Result<String, Error> {
     let (target, revision) = rollback_target(found, to)?;
-    let mut pinned = json!({
+    // An approval would let the revision start again without a hold when the pin goes.
+    let module = match found.spec.module.rollout.approved {
+        Some(_) => json!({"digest": target, "rollout": {"approved": null}}),
+        None => json!({"digest": target}),
+    };
+    let pinned = json!({
         "metadata": {
             "resourceVersion": found.resource_version(),
             "annotations": {ROLLBACK_ANNOTATION: target, ROLLBACK_REVISION_ANNOTATION: revision},
         },
-        "spec": {"module": {"digest": target}},
+        "spec": {"module": module},
     });
-    // Otherwise the revision would start again without a hold when the pin goes.
-    if found.spec.module.rollout.approved.is_some() {
-        pinned["spec"]["module"]["rollout"] = json!({"approved": null});
-    }
     patch(client, found, pinned).await?;
     Ok(target)
 }

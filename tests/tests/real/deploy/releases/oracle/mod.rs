@@ -85,8 +85,8 @@ async fn compare(scene: &Scene, witness: &Witness, case: &Case) -> Result<()> {
         let found = (ours.actions(), ours.remains());
         // Row: a finished hook that is a Job or a Pod goes earlier.
         expected.1.retain(|(object, line)| {
-            !(object.is_some_and(|object| object.is_hook() && object.is_task())
-                && !found.1.iter().any(|(_, own)| own == line))
+            !object.is_some_and(|object| object.is_hook() && object.is_task())
+                || found.1.iter().any(|(_, own)| own == line)
         });
         let [expected, found] = [expected, found].map(|(mut lines, remains)| {
             let mut remains = Vec::from_iter(remains.into_iter().map(|(_, line)| line));
@@ -204,7 +204,7 @@ impl<'a> Outcome<'a> {
         let before = existing(&self.changes[..self.start]);
         for now in existing(self.changes) {
             let object = self.object(now).filter(|object| {
-                !object.acts() && !(object.is_hook() && object.goes_after_success())
+                !(object.acts() || object.is_hook() && object.goes_after_success())
             });
             if let (Some(object), Some(old)) =
                 (object, before.iter().find(|old| old.name == now.name))
