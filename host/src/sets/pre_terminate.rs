@@ -346,7 +346,8 @@ impl<'a> PreTerminator<'a> {
     /// Returns whether a set has ever created or adopted a member. A set that asks for no member counts too.
     async fn has_begun(&self, set: &LiveSet) -> Result<bool, Fault> {
         let mut members = set.members.inventory();
-        if set.members.is_empty() || members.any(|(_, member)| member.uid.is_some()) {
+        let has_uids = members.any(|(_, member)| member.uid.is_some());
+        if set.stored.has_begun || has_uids || set.members.is_empty() {
             return Ok(set.stored.exists());
         }
         // A host may have stopped between the creation of a member and the record of its uid.

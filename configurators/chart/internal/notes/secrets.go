@@ -79,7 +79,7 @@ func (r *Redactor) addPassword(secret string) {
 		return
 	}
 	data := []byte(secret)
-	insert(&r.secrets, url.QueryEscape(secret), url.PathEscape(secret), strings.ReplaceAll(secret, "'", "''"),
+	insert(&r.secrets, url.QueryEscape(secret), url.PathEscape(secret), strings.ReplaceAll(url.QueryEscape(secret), "+", "%20"), strings.ReplaceAll(secret, "'", "''"),
 		base64.StdEncoding.EncodeToString(data), base32.StdEncoding.EncodeToString(data), fmt.Sprintf("%x", data))
 	for _, sum := range []any{sha1.Sum(data), sha256.Sum256(data), sha512.Sum512(data)} {
 		insert(&r.fragments, fmt.Sprintf("%x", sum)[:long])

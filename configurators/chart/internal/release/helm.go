@@ -57,12 +57,13 @@ type helmRelease struct {
 	}
 	Config   map[string]any
 	Manifest string
+	Hooks    []struct{ Kind, Name string }
 
 	objects []manifest.Object
 }
 
-// decodeHelm reads a Secret of Helm. It gives no cause for a failure, because parsers quote their input.
-func decodeHelm(secret configurator.JSON, served kinds) (release helmRelease, ok bool) {
+// unpackHelm reads a Secret of Helm. It gives no cause for a failure, because parsers quote their input.
+func unpackHelm(secret configurator.JSON) (release helmRelease, ok bool) {
 	text, err := base64.StdEncoding.DecodeString(secret.At("data", "release").Text())
 	if err != nil {
 		return helmRelease{}, false
@@ -71,9 +72,17 @@ func decodeHelm(secret configurator.JSON, served kinds) (release helmRelease, ok
 	if err != nil || json.Unmarshal(plain, &release) != nil {
 		return helmRelease{}, false
 	}
-	if release.objects, err = render.Parse(release.Manifest); err != nil {
+	return release, true
+}
+
+// decodeHelm also parses the manifest.
+func decodeHelm(secret configurator.JSON, served kinds) (helmRelease, bool) {
+	release, ok := unpackHelm(secret)
+	objects, err := render.Parse(release.Manifest)
+	if !ok || err != nil {
 		return helmRelease{}, false
 	}
+	release.objects = objects
 	for i, object := range release.objects {
 		if kind, _ := served.preferred(object.ID); kind.Namespaced {
 			release.objects[i].ID.Namespace = cmp.Or(object.Text("metadata", "namespace"), secret.At("metadata", "namespace").Text())

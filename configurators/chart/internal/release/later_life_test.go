@@ -25,7 +25,7 @@ func TestAnInstallationTakesOnlyTheHooksOfADeletedRelease(t *testing.T) {
 			w.fails("belongs to the release team/a")
 			w.orphan()
 			w.fake.Secrets = records
-			w.fails("does not belong to the release")
+			w.fails("belongs to the release team/a")
 			w.fake.Secrets = tree{}
 		}
 		w.orphan()
@@ -33,6 +33,20 @@ func TestAnInstallationTakesOnlyTheHooksOfADeletedRelease(t *testing.T) {
 		w.equal(w.objects["Secret tls"].Text("data", "password"), hook.Text("data", "password"))
 		w.equal(w.objects["Secret tls"].Text("data", "tls.crt") == hook.Text("data", "tls.crt"), false)
 	}
+}
+
+func TestAnInstallationTakesNoHookOfALivingReleaseOfHelm(t *testing.T) {
+	w := newWorld(t, files{"templates/tls.yaml": leftovers})
+	w.run(installed)
+	hook := w.objects["Secret tls"]
+	hook.At("metadata").(tree)["annotations"] = tree{"helm.sh/hook": "pre-install"}
+	w.objects = map[string]manifest.Object{"Secret tls": hook}
+	w.handToHelm(1, "deployed", nil)
+	w.owner.Name = "b"
+	w.fails("belongs to the release team/a")
+	delete(w.objects, "Secret helm")
+	w.run(installed)
+	w.equal(w.objects["Secret tls"].Text("data", "password"), hook.Text("data", "password"))
 }
 
 func TestADroppedPasswordThatNeverArrivedChangesNothing(t *testing.T) {

@@ -29,6 +29,8 @@ type live struct {
 	adopts, reuses func(manifest.ID) bool
 	// unrelated has the objects of another release of Helm that has the same name.
 	unrelated index
+	// helmHooks is the result of hooksOfHelm, or nil.
+	helmHooks map[manifest.ID][]string
 }
 
 type question struct {
@@ -78,39 +80,7 @@ func (l *live) read(survey []manifest.Object, follow []manifest.ID) error {
 	if err != nil {
 		return err
 	}
-	return l.inherit(questions)
-}
-
-// inherit gives the release the hooks that a deleted release has left, by changing their annotations in memory.
-// Only a deletion removes a record. A Secret stays with the namespace of its release.
-func (l *live) inherit(questions []question) error {
-	var hooks []manifest.Object
-	var requests []configurator.Request
-	for _, q := range questions {
-		hook, other := l.surveyed[q.id], *l.owner
-		if q.isFollowed {
-			hook = l.followed[q.id]
-		}
-		other.Name, other.Namespace = hook.Annotation(releaseName), hook.Annotation(releaseNamespace)
-		isAllowed := other.Namespace == l.owner.Namespace || q.id.Kind != "Secret" && isAddressable(other.Namespace)
-		if hook.IsHook() && !isMember(hook) && !l.owner.owns(hook) && isAddressable(other.Name) && isAllowed {
-			hooks = append(hooks, hook)
-			requests = append(requests, configurator.Request{Operation: other.recordName().Get(), OnError: configurator.OnErrorCatch})
-		}
-	}
-	results, err := l.cluster.ReadRequests(requests...)
-	for i, result := range results {
-		if fault := result.Error; fault != nil && fault.Kind == configurator.ResourcePermission {
-			continue
-		}
-		if record, err := result.Found(); err != nil {
-			return err
-		} else if record == "" {
-			annotations, _ := hooks[i].At("metadata", "annotations").(map[string]any)
-			annotations[releaseName], annotations[releaseNamespace] = l.owner.Name, l.owner.Namespace
-		}
-	}
-	return err
+	return l.attribute(questions)
 }
 
 func isAddressable(name string) bool {

@@ -172,12 +172,16 @@ func (w *world) handToHelm(revision int, state string, config tree) {
 func (w *world) helmWrites(revision int, state string, config tree) {
 	delete(w.objects, "Secret helm")
 	var text string
+	var hooks []tree
 	for _, object := range w.objects {
+		if object.IsHook() {
+			hooks = append(hooks, tree{"kind": object.Text("kind"), "name": object.Text("metadata", "name")})
+		}
 		text += "\n---\n" + string(configuratortest.JSON(object.Content))
 	}
 	var packed bytes.Buffer
 	writer := gzip.NewWriter(&packed)
-	w.equal(json.NewEncoder(writer).Encode(tree{"chart": tree{"metadata": tree{"name": "shop", "version": "1.0.0"}}, "config": config, "manifest": text}), nil)
+	w.equal(json.NewEncoder(writer).Encode(tree{"chart": tree{"metadata": tree{"name": "shop", "version": "1.0.0"}}, "config": config, "manifest": text, "hooks": hooks}), nil)
 	w.equal(writer.Close(), nil)
 	w.put(tree{
 		"kind": "Secret", "data": tree{"release": base64.StdEncoding.AppendEncode(nil, packed.Bytes())},

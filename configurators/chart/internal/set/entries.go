@@ -63,21 +63,19 @@ func (e *entries) addPhase(phase string, isFinished bool, later []string) {
 	p := e.progress
 	sequence := e.sequence(phase, p)
 	gates := gatesOf(sequence)
-	// As in Helm, the deletion of a failed hook takes along the earlier ones that go after a success.
-	deleted := slices.IndexFunc(sequence, func(hook *object) bool {
-		return p.Current.Failed && p.Current.Step == stepOf(phase, hook) && hook.goesAfter("hook-failed")
-	})
+	// As in Helm, a failure removes the earlier hooks that go after a success.
+	failed := slices.IndexFunc(sequence, func(hook *object) bool { return p.Current.Failed && p.Current.Step == stepOf(phase, hook) })
 	for i, hook := range sequence {
 		isDone, run := p.Done[stepOf(phase, hook)], p.runOf(phase, hook)
 		switch {
 		case e.byID[hook.ID] != nil:
-		case hook.isTransient() && (isFinished || i < deleted):
+		case hook.isTransient() && (isFinished || i < failed):
 		case hook.isTask() && isDone:
 			e.keepTask(hook)
 		case hook.isAction() && isFinished && hook.has(later...):
 		case hook.isAction() && (isDone || isFinished):
 			e.keep(hook, run).phase = phase
-		case i == deleted:
+		case i == failed && hook.goesAfter("hook-failed"):
 			n := e.add(hook, run+" failed")
 			n.phase, n.isGate = phase, true
 			n.entry.OnExisting, n.entry.FailedWhen = configurator.OnExistingCreateOnly, "true"

@@ -44,7 +44,7 @@ func (r *release) claim(p *Progress) error {
 		} else if o.has(preDelete, postDelete) {
 			return fmt.Errorf("%s: a hook would replace %s, which does not belong to the release; give the hook another name, or add %q to the parameter skipHooks",
 				o.Source, o.ID, o.ID.Name)
-		} else if name := live.Annotation(releaseName); name != "" && isMember(live) && o.has(p.pending()...) {
+		} else if name := live.Annotation(releaseName); name != "" && (isMember(live) || OnExisting(r.Rules, o.ID) == configurator.OnExistingDefault) && o.has(p.pending()...) {
 			return fmt.Errorf("%s: the hook %s belongs to the release %.63s/%.53s; put .Release.Name into its name, or add %q to the parameter skipHooks",
 				o.Source, o.ID, live.Annotation(releaseNamespace), name, o.ID.Name)
 		} else if o.has(p.pending()...) && OnExisting(r.Rules, o.ID) == configurator.OnExistingDefault {

@@ -83,7 +83,7 @@ func TestAJobExpiresOnlyAfterItsResultIsRecorded(t *testing.T) {
 }
 
 func TestAFailedHookBlocksUntilItIsRetried(t *testing.T) {
-	for policy, left := range map[string]string{"hook-failed": "", "hook-succeeded": "account seed"} {
+	for policy, left := range map[string]string{"hook-failed": "", "hook-succeeded": "seed"} {
 		h := newHost(t, `[Deployment web: {}, Role account: {hook: pre-install, policy: hook-succeeded}, Job seed: {hook: pre-install, policy: `+policy+`}]`)
 		h.states["seed"] = "Failed"
 		h.writes("account | seed")

@@ -9,7 +9,7 @@ use super::member::read_member;
 use super::page::Page;
 use super::prefetch::ListedPage;
 use super::word::Word;
-use super::{InventoryStore, StoredInventory};
+use super::{BEGUN, InventoryStore, StoredInventory};
 use crate::resource::object_set::{ObjectSet, SetOwner};
 use crate::sets::pre_terminate::PreTerminate;
 use crate::sinks::configstore::Fence;
@@ -171,6 +171,7 @@ impl InventoryStore {
         stored.completions.read(&found.metadata);
         stored.receipts.read(&found.metadata);
         stored.word = Word::read(&found.metadata);
+        stored.has_begun = (found.metadata.annotations).is_some_and(|all| all.contains_key(BEGUN));
         stored.pages = vec![head];
         inventory.extend(spec.members.iter().map(read_member));
         if spec.pages > 1 {
@@ -192,6 +193,7 @@ impl InventoryStore {
             stored.distribution.track(index, keys);
             inventory.extend(members);
         }
+        stored.has_begun |= inventory.values().any(|member| member.uid.is_some());
         Ok((stored, inventory))
     }
 }

@@ -64,6 +64,8 @@ use crate::telemetry::redaction::Redacted;
 const MAX_MEMBERS: usize = 40_000;
 /// The finalizer that keeps an `ObjectSet` until its inventory is empty.
 pub(crate) const FINALIZER: &str = "configurator.dev/object-set";
+/// The annotation of a first page whose members lack uids, although an earlier member has had one.
+const BEGUN: &str = "configurator.dev/begun";
 /// The tooling identifier that the ApplySet specification requires.
 const TOOLING: &str = "configurator/v1";
 /// The maximum length of the prefix that an `ObjectSet` name takes from its owner's name, in characters.
@@ -102,6 +104,8 @@ pub(crate) struct StoredInventory {
     pub(crate) has_new_safeguards: bool,
     /// See [`ObjectSetSpec::has_history`].
     pub(crate) has_history: bool,
+    /// True if the inventory has ever recorded the uid of a member.
+    pub(crate) has_begun: bool,
     pub(crate) completions: completions::Completions,
     pub(crate) receipts: receipts::Receipts,
     /// The uid of the Configurator in the labels of the members.
@@ -217,6 +221,7 @@ impl InventoryStore {
             word: word::Word::Unknown,
             has_new_safeguards: false,
             has_history: false,
+            has_begun: false,
             completions: completions::Completions::default(),
             receipts: receipts::Receipts::default(),
             configurator: self.origins.of(&owner.uid).configurator,
@@ -284,6 +289,9 @@ impl InventoryStore {
         stored
             .receipts
             .retain(members.iter().map(|(_, member)| &*member.nonce));
+        let has_uids = members.iter().any(|(_, member)| member.uid.is_some());
+        stored.has_begun |= has_uids;
+        let needs_mark = stored.has_begun && !has_uids && !members.is_empty();
         let kinds = kinds_of(&members);
         let namespaces = namespaces_of(&members, &stored.object_set.namespace);
         let pages = stored.pages.len();
@@ -328,6 +336,10 @@ impl InventoryStore {
                     .filter(|_| is_first)
                     .cloned(),
             };
+            if is_first && needs_mark {
+                let annotations = object.metadata.annotations.get_or_insert_default();
+                annotations.insert(BEGUN.to_owned(), true.to_string());
+            }
             if index == last {
                 stored.word.write(&mut object);
             }

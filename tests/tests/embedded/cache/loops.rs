@@ -131,6 +131,27 @@ async fn a_copy_of_a_busy_source_follows_each_change() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
+async fn quick_edits_of_an_object_whose_runs_write_are_no_loop() -> Result<()> {
+    let mut spec = spec(false, false, &[write("x", "{calls}")]);
+    spec["instancePolicy"] = json!("Reuse");
+    let stage = start(spec).await?;
+    stage.run("a").await?;
+    let api = objects::api(&stage.client, "v1", "ServiceAccount", "default").await?;
+    for edit in 0..12 {
+        let patch = Patch::Merge(json!({"imagePullSecrets": [{"name": format!("s{edit}")}]}));
+        api.patch("a", &PatchParams::apply("person"), &patch)
+            .await?;
+        pass(5).await;
+        assert_eq!(
+            stage.condition("reader", "Degraded").await?,
+            "False AsExpected"
+        );
+    }
+    assert_eq!(stage.log.runs.take().len(), 13);
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
 async fn deletions_take_part_in_loops_and_fights() -> Result<()> {
     for (if_absent, cause) in [
         (
