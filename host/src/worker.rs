@@ -50,6 +50,8 @@ use self::cleaning::Cleaning;
 use self::commands::Commands;
 use self::events::{Signals, Watches, WorkerEvent};
 use self::failures::Failures;
+#[doc(hidden)]
+pub use self::handle::Resend;
 pub use self::handle::WorkerHandle;
 use self::handle::{ModuleChange, RolloutMessage};
 use self::listing::Listing;
@@ -119,6 +121,7 @@ pub struct WorkerParts {
 pub fn start(parts: WorkerParts) -> WorkerHandle {
     let (reports, report) = watch::channel(WorkerReport::default());
     let retry = Arc::<Notify>::default();
+    let resends = Arc::<Mailbox<Resend>>::default();
     let module_changes = Arc::<Mailbox<RolloutMessage>>::default();
     let rollout = parts.context.rollout.clone();
     let is_machine = parts.context.machine.is_some();
@@ -146,7 +149,12 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
     let worker = Box::new(Worker {
         queue,
         stop: stop.clone(),
-        signals: Signals::new(&parts, retry.clone(), module_changes.clone()),
+        signals: Signals::new(
+            &parts,
+            retry.clone(),
+            resends.clone(),
+            module_changes.clone(),
+        ),
         held_shards: BTreeSet::new(),
         watches: Watches::new(&parts),
         listing: Listing::default(),
@@ -176,6 +184,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
         report,
         stop,
         retry,
+        resends,
         stable: rollout.stable_version(),
         has_canary: false,
         is_machine,
@@ -337,6 +346,16 @@ impl Worker {
         }
         self.failures
             .retain_refusals(|sink| parked.contains_key(sink) || !before.contains_key(sink));
+        self.execute(actions);
+    }
+
+    /// Runs an object of this host, and lets that run repeat one write.
+    fn on_resend(&mut self, resend: &Resend) {
+        let key = ObjectRef::parse(&resend.object);
+        for uid in self.queue.uids_of(&key) {
+            self.parts.context.effects.note_resend(uid, &resend.request);
+        }
+        let actions = self.queue.retry_object(&key, self.now());
         self.execute(actions);
     }
 

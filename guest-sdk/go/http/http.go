@@ -21,6 +21,9 @@ func Body(body []byte) Option { return func(o *configurator.HTTPOperation) { o.B
 // Repeatable marks a request that only reads, such as a query by POST. It gets no key, and a retry sends it again.
 func Repeatable() Option { return Header("configurator-repeatable", "true") }
 
+// Writes marks a GET that changes something. The host then guards it like a POST.
+func Writes() Option { return Header("configurator-repeatable", "false") }
+
 // Get creates a GET request.
 func Get(url string, options ...Option) configurator.Operation { return New("GET", url, options...) }
 

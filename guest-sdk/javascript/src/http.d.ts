@@ -15,12 +15,14 @@ export interface Body {
   body?: string | Uint8Array;
   /** Set it for a request that only reads, such as a query by POST. It gets no key, and a retry sends it again. */
   repeatable?: boolean;
+  /** Set it for a GET that changes something. The host then guards it like a POST. */
+  writes?: boolean;
 }
 
 /** Creates a request with any method, written in upper case. The URL must not contain credentials. */
 export function send(method: string, url: string, options?: Headers & Body): Operation;
 /** Creates a GET request. */
-export function get(url: string, options?: Headers): Operation;
+export function get(url: string, options?: Headers & Pick<Body, 'writes'>): Operation;
 /** Creates a POST request. */
 export function post(url: string, options?: Headers & Body): Operation;
 /**

@@ -10,18 +10,18 @@
  * header unless the request has one. The key is the same on every attempt, even after the host restarts. `headers` are values by name, or
  * name-value pairs, in which a name may repeat.
  */
-export function send(method, url, { headers = {}, body, repeatable = false } = {}) {
+export function send(method, url, { headers = {}, body, repeatable = false, writes = false } = {}) {
   const sent = typeof body === 'string' ? new TextEncoder().encode(body) : body;
   const pairs = Symbol.iterator in headers ? [...headers] : Object.entries(headers);
-  if (repeatable) {
-    pairs.push(['configurator-repeatable', 'true']);
+  if (repeatable || writes) {
+    pairs.push(['configurator-repeatable', String(!writes)]);
   }
   return { tag: 'http', val: { method, url, headers: pairs, body: sent } };
 }
 
 /** Creates a GET request. */
-export function get(url, { headers } = {}) {
-  return send('GET', url, { headers });
+export function get(url, { headers, writes } = {}) {
+  return send('GET', url, { headers, writes });
 }
 
 /** Creates a POST request. */

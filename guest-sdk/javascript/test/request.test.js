@@ -150,6 +150,7 @@ test('an HTTP request has method, headers and body', () => {
   const { val } = post('https://a/', { headers: { x: 'y' }, body: 'é' });
   assert.deepEqual(val, { method: 'POST', url: 'https://a/', headers: [['x', 'y']], body: new Uint8Array([195, 169]) });
   assert.deepEqual(post('https://a/', { repeatable: true }).val.headers, [['configurator-repeatable', 'true']]);
+  assert.deepEqual(get('https://a/', { writes: true }).val.headers, [['configurator-repeatable', 'false']]);
   const cookies = [['cookie', 'a=1'], ['cookie', 'b=2']];
   assert.deepEqual(get('https://a/', { headers: cookies }).val.headers, cookies);
   assert.deepEqual(get('https://a/', { headers: new Map([['x', 'y']]) }).val.headers, [['x', 'y']]);

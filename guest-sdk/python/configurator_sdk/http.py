@@ -22,23 +22,25 @@ def send(
     headers: Headers | None = None,
     body: bytes | str | None = None,
     repeatable: bool = False,
+    writes: bool = False,
 ) -> wire.Operation:
     """Creates a request with any method, written in upper case. The URL must not contain credentials. A `str` body is sent as UTF-8.
 
     The header `host` is refused, because the URL determines it. `content-length` must match the body. The host adds an `Idempotency-Key`
     header unless the request has one. The key is the same on every attempt, even after the host restarts.
 
-    Set `repeatable` for a request that only reads, such as a query by POST. It gets no key, and a retry sends it again.
+    Set `repeatable` for a request that only reads, such as a query by POST. It gets no key, and a retry sends it again. Set `writes` for
+    a GET that changes something. The host then guards it like a POST.
     """
     sent = well_formed(body).encode() if isinstance(body, str) else body
     pairs = headers.items() if isinstance(headers, Mapping) else headers or ()
-    mark = [("configurator-repeatable", "true")] if repeatable else []
+    mark = [("configurator-repeatable", "false" if writes else "true")] if repeatable or writes else []
     return wire.Operation_Http(wire.HttpRequest(method, url, [*pairs, *mark], sent))
 
 
-def get(url: str, *, headers: Headers | None = None) -> wire.Operation:
+def get(url: str, *, headers: Headers | None = None, writes: bool = False) -> wire.Operation:
     """Creates a GET request."""
-    return send("GET", url, headers=headers)
+    return send("GET", url, headers=headers, writes=writes)
 
 
 def post(url: str, *, headers: Headers | None = None, body: bytes | str | None = None, repeatable: bool = False) -> wire.Operation:

@@ -64,6 +64,11 @@ impl Http {
         self.header("configurator-repeatable", "true")
     }
 
+    /// Marks a GET that changes something. The host then guards it like a POST.
+    pub fn writes(self) -> Http {
+        self.header("configurator-repeatable", "false")
+    }
+
     /// Sets the body.
     pub fn body(mut self, body: impl Into<Vec<u8>>) -> Http {
         self.request.body = Some(body.into());

@@ -146,7 +146,7 @@ enum Command {
     /// Print the log lines of a Configurator and its handlers, from the Pods of all hosts.
     Logs(logs::LogsArgs),
     /// Retry the permanently failed objects of a Configurator.
-    Retry(ConfiguratorArgs),
+    Retry(control::RetryArgs),
     /// End the deletions that wait for a Configurator, without their cleanup.
     Release(configurators::release::ReleaseArgs),
     /// Stop a Configurator from starting runs.

@@ -3,6 +3,7 @@
 //! A request has a [`Repetition`], and each attempt has an [`Outcome`]. Before a write leaves, [`decide`] compares it with the last write of
 //! its name.
 
+pub mod renewal;
 pub mod throttling;
 
 use std::collections::BTreeSet;
@@ -16,7 +17,7 @@ use crate::request::{HttpRequest, Operation, Request};
 use crate::result::HttpResponse;
 use crate::time::Timestamp;
 
-/// The header with which a handler marks a request as safe to repeat. It never reaches the server.
+/// The header with which a handler marks a request as safe to repeat (`true`) or as a write (`false`). It never reaches the server.
 pub const REPEATABLE: &str = "configurator-repeatable";
 /// The text that stands for a credential in a response.
 pub const REDACTED: &str = "[redacted]";
@@ -43,7 +44,7 @@ impl Repetition {
             _ if is_repeatable(operation) => Self::Free,
             (Operation::Exec(_), _) => Self::Never,
             (Operation::Http(_), Some(true)) => Self::Keyed,
-            (Operation::Http(http), Some(false)) if !matches!(&*http.method, "PUT" | "DELETE") => {
+            (Operation::Http(http), Some(false)) if !renewal::is_idempotent(&http.method) => {
                 Self::Never
             }
             (Operation::Http(_), _) => Self::Announced,
@@ -70,10 +71,11 @@ impl Repetition {
 pub fn is_repeatable(operation: &Operation) -> bool {
     match operation {
         Operation::Http(request) => {
-            let is_mark = |(name, value): &(String, String)| {
-                name.eq_ignore_ascii_case(REPEATABLE) && value == "true"
+            let has_mark = |mark: &str| {
+                let mut headers = request.headers.iter();
+                headers.any(|(name, value)| name.eq_ignore_ascii_case(REPEATABLE) && value == mark)
             };
-            is_safe(&request.method) || request.headers.iter().any(is_mark)
+            !has_mark("false") && (is_safe(&request.method) || has_mark("true"))
         }
         Operation::Exec(request) => request.repeatable,
         _ => false,
@@ -122,6 +124,10 @@ pub fn retryable_if_repeatable(operation: &Operation, mut fault: Fault) -> Fault
 pub struct Findings {
     /// The names of the HTTP writes whose outcome is unknown.
     pub lost: BTreeSet<String>,
+    /// The names of the HTTP writes that have succeeded, if a [renewal] depends on them.
+    pub succeeded: BTreeSet<String>,
+    /// The names of the HTTP writes that get the answer of an earlier success.
+    pub replayed: BTreeSet<String>,
     /// The names of a cleanup's requests whose credential has vanished with the namespace.
     pub skipped: BTreeSet<String>,
     /// True if the host has removed a credential from an answer.
@@ -179,6 +185,8 @@ pub struct Stored {
     pub has_request: bool,
     /// True if it has the answer.
     pub has_answer: bool,
+    /// True if it should have the answer, but could not keep it.
+    pub has_lost_answer: bool,
 }
 
 /// The way to answer a write.
@@ -192,6 +200,15 @@ pub enum Decision {
     Keep,
     /// Send nothing, and fail with [`FaultKind::OutcomeUnknown`].
     Hold,
+}
+
+impl Decision {
+    /// Returns whether the write gets the answer of the last one, if that has taken effect.
+    #[must_use]
+    pub fn is_replay(self, repetition: Repetition, last: &LastWrite) -> bool {
+        let has_same_key = self == Self::StandIn || self == Self::Send(last.generation);
+        self == Self::Keep || has_same_key && repetition == Repetition::Keyed
+    }
 }
 
 /// Decides how to answer a write. `retried_at` is the time of a person's latest retry.
@@ -210,6 +227,13 @@ pub fn decide(
     match last.outcome {
         open if open.is_open() && repetition == Repetition::Never && !is_released => Decision::Hold,
         Outcome::Succeeded if stored.has_answer && (is_same || has_same_basis) => Decision::Keep,
+        Outcome::Succeeded
+            if stored.has_lost_answer
+                && repetition == Repetition::Never
+                && (is_same || has_same_basis) =>
+        {
+            Decision::Hold
+        }
         // A server that honors keys may replay its error forever.
         Outcome::Refused(since) | Outcome::Failed(since) if is_retried(since) => next,
         _ if is_same => Decision::Send(last.generation),
@@ -229,6 +253,10 @@ pub enum Doubt {
     Failed,
     /// A look-up has not found what a successful write has made, and the write has no effect again.
     Replayed,
+    /// The write keeps its key after an unknown outcome, although a write before it has changed since.
+    Outdated,
+    /// The host starts to hold the write back, because it lacks the answer of its success.
+    Unanswered,
 }
 
 impl Doubt {
@@ -240,12 +268,10 @@ impl Doubt {
         last: &LastWrite,
         is_missed: bool,
     ) -> Option<Self> {
-        let has_same_key =
-            decision == Decision::StandIn || decision == Decision::Send(last.generation);
-        let is_replay =
-            decision == Decision::Keep || has_same_key && repetition == Repetition::Keyed;
+        let is_replay = decision.is_replay(repetition, last);
         match last.outcome {
             Outcome::Unknown if decision == Decision::Hold => Some(Self::Held),
+            Outcome::Succeeded if decision == Decision::Hold => Some(Self::Unanswered),
             Outcome::Succeeded if is_replay && is_missed => Some(Self::Replayed),
             _ if is_replay || decision == Decision::Hold => None,
             Outcome::Unknown | Outcome::Held(_) => Some(Self::Repeated),
@@ -267,6 +293,12 @@ impl Doubt {
             }
             Self::Replayed => {
                 "has succeeded before, and takes no effect again although it follows a look-up; if the server's data has changed since, change the object"
+            }
+            Self::Outdated => {
+                "may have taken effect before an earlier request changed; if it must follow that change, send it again with `configurator retry --resend`"
+            }
+            Self::Unanswered => {
+                "has succeeded before, but its answer was too large to store, so it waits for a person; mark it as `repeatable` if it only reads"
             }
         }
     }
@@ -334,6 +366,7 @@ mod tests {
                 let stored = Stored {
                     has_request: outcome.is_open(),
                     has_answer: outcome == Outcome::Succeeded && repetition == Repetition::Never,
+                    has_lost_answer: false,
                 };
                 // The same request, one with another time in it, and one that follows a change.
                 let decisions =

@@ -45,7 +45,8 @@ pub(crate) fn reads_member(operation: &Operation) -> bool {
 
 /// Returns whether a request is valid in `reads`.
 pub(crate) fn is_read(request: &Request) -> bool {
-    let is_safe = matches!(&request.operation, Operation::Http(http) if matches!(http.method.as_str(), "GET" | "HEAD"));
+    let is_safe = matches!(&request.operation, Operation::Http(http) if matches!(http.method.as_str(), "GET" | "HEAD"))
+        && crate::effect::is_repeatable(&request.operation);
     !request.operation.is_mutating()
         || (!request.is_declarative && (is_safe || member_of(request).is_some()))
 }

@@ -43,6 +43,7 @@ pub use set::SetRequest;
 pub use unready::{MAX_POLL_INTERVAL, UnreadyPlan};
 
 mod authorization;
+mod cleanup_wait;
 mod endpoints;
 mod failure;
 mod identity;

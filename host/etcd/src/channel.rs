@@ -20,8 +20,8 @@ use crate::credentials::Credentials;
 use crate::errors::RequestError;
 use crate::options::EtcdOptions;
 
-/// The interval between pings on an idle connection.
-const KEEP_ALIVE: Duration = Duration::from_secs(2);
+/// The silence after which a connection with an open request gets a ping. By default, etcd allows one in five seconds, and none without a request.
+const KEEP_ALIVE: Duration = Duration::from_secs(6);
 /// The timeout for a ping response.
 const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The longest wait for the server's first bytes. etcd sends them immediately, but a proxy may wait for the client.
@@ -63,8 +63,7 @@ fn to_member(url: &str, tls: Option<TlsConnector>, timeout: Duration) -> Result<
         .connect_timeout(timeout)
         // Disconnect from a member that accepts connections but does not respond, such as a suspended process.
         .http2_keep_alive_interval(KEEP_ALIVE)
-        .keep_alive_timeout(KEEP_ALIVE_TIMEOUT)
-        .keep_alive_while_idle(true);
+        .keep_alive_timeout(KEEP_ALIVE_TIMEOUT);
     Ok(Channel::Tonic(match tls {
         None => endpoint.connect_lazy(),
         Some(tls) => endpoint.connect_with_connector_lazy(tower::service_fn(move |_: Uri| {

@@ -17,6 +17,22 @@ pub const MAX_TXN_OPS: usize = 128;
 /// The maximum bytes of keys and values per request. etcd's `max-request-bytes` is 1.5 MiB.
 const MAX_BYTES: usize = 1 << 20;
 
+/// Splits writes into parts that each fit one request.
+pub fn parts_of(writes: &[Write]) -> impl Iterator<Item = &[Write]> {
+    let mut rest = writes;
+    std::iter::from_fn(move || {
+        let mut bytes = 0;
+        let fitting = rest.iter().take(MAX_TXN_OPS).take_while(|write| {
+            bytes += match write {
+                Write::Put(key, value) => key.len() + value.len(),
+                Write::Delete(key) | Write::DeletePrefix(key) => key.len(),
+            };
+            bytes <= MAX_BYTES
+        });
+        rest.split_off(..fitting.count().max(1))
+    })
+}
+
 /// A set of writes and their preconditions.
 pub struct Commit {
     txn: Txn,

@@ -127,6 +127,7 @@ fn kind_of(code: i32, message: &str) -> FaultKind {
         // These codes do not imply an invalid request: canceled, unknown, deadline exceeded, aborted, internal, unavailable,
         // unauthenticated. An operator can resolve each of etcd's quota errors (resource exhausted).
         1 | 2 | 4 | 10 | 13 | 14 | 16 | RESOURCE_EXHAUSTED => FaultKind::ConfigstoreUnavailable,
+        _ if cannot_serve(message) => FaultKind::ConfigstoreUnavailable,
         PERMISSION_DENIED => FaultKind::ResourcePermission,
         3 if is_outdated_login(message) => FaultKind::ConfigstoreUnavailable,
         // The code "unimplemented" means that the server does not support etcd's v3 API.
@@ -135,6 +136,16 @@ fn kind_of(code: i32, message: &str) -> FaultKind {
         // range, data loss.
         _ => FaultKind::ResourceGeneric,
     }
+}
+
+/// Returns whether a message says that the member serves no request, although its code blames this one.
+fn cannot_serve(message: &str) -> bool {
+    let parts = [
+        "etcdserver: corrupt cluster",
+        "etcdserver: rpc not supported for learner",
+        "etcdserver: not capable",
+    ];
+    parts.iter().any(|part| message.contains(part))
 }
 
 /// Returns whether a message asks for a new login. etcd sends some of these messages with the code for an invalid argument.
@@ -152,6 +163,7 @@ fn cause_of(error: &Error) -> Cause {
     match error {
         Error::GRpcStatus(status) => match i32::from(status.code()) {
             _ if is_outdated_login(status.message()) => Cause::OutdatedLogin,
+            _ if cannot_serve(status.message()) => Cause::Member,
             16 => Cause::OutdatedLogin,
             1 | 2 | 4 | 10 | 13 | 14 => Cause::Member,
             PERMISSION_DENIED => Cause::Denied,
@@ -218,5 +230,11 @@ mod tests {
             kind_of(3, "etcdserver: user name is empty"),
             FaultKind::ConfigstoreUnavailable
         );
+        for (code, message) in [
+            (15, "etcdserver: corrupt cluster"),
+            (9, "etcdserver: rpc not supported for learner"),
+        ] {
+            assert_eq!(kind_of(code, message), FaultKind::ConfigstoreUnavailable);
+        }
     }
 }

@@ -31,8 +31,9 @@ use configurator_store::format;
 use etcd_client::{Compare, CompareOp, GetOptions, KvClient, Txn, TxnOp, TxnResponse};
 use tokio::time::Instant;
 
-use self::commit::{Commit, CommitError, CommitOutcome, MAX_TXN_OPS, Recovery};
+use self::commit::{Commit, CommitError, CommitOutcome, Recovery};
 use self::connection::Connection;
+use self::errors::Cause;
 pub use self::options::EtcdOptions;
 use self::snapshot::Snapshot;
 use crate::batcher::{Batchable, Batcher};
@@ -43,8 +44,10 @@ const MAX_CONFLICTS: u32 = 16;
 const INITIAL_BACKOFF: Duration = Duration::from_millis(50);
 /// The maximum backoff.
 const MAX_BACKOFF: Duration = Duration::from_secs(1);
-/// The number of keys per page of a scan.
-const PAGE_SIZE: i64 = 1000;
+/// The number of keys of the first page of a scan. A response has room for them even if each fills a request of etcd.
+const MIN_PAGE_SIZE: usize = 40;
+/// The number of keys per page if the values are small.
+const MAX_PAGE_SIZE: usize = 1000;
 /// The key that records which cluster owns the keys under the prefix.
 const OWNER: &str = configurator_sinks::configstore::OWNER_KEY;
 
@@ -302,16 +305,32 @@ impl ConfigStore for EtcdConfigStore {
         let end = snapshot::prefix_end(&full_prefix);
         let mut start = full_prefix.into_bytes();
         let mut found = Vec::new();
+        let mut size = MIN_PAGE_SIZE;
         loop {
             let options = GetOptions::new()
                 .with_range(end.clone())
-                .with_limit(PAGE_SIZE);
-            let page = self
-                .send_with_retry(|mut client| {
-                    let (start, options) = (start.clone(), options.clone());
-                    async move { client.get(start, Some(options)).await }
-                })
-                .await?;
+                .with_limit(i64::try_from(size).unwrap_or(1));
+            let page = self.send_with_retry(|mut client| {
+                let (start, options) = (start.clone(), options.clone());
+                async move {
+                    match client.get(start, Some(options)).await {
+                        // A scan names no revision, so only the size of the response can be out of range.
+                        Err(etcd_client::Error::GRpcStatus(status))
+                            if status.code() == tonic::Code::OutOfRange && size > 1 =>
+                        {
+                            Ok(None)
+                        }
+                        page => page.map(Some),
+                    }
+                }
+            });
+            let Some(page) = page.await? else {
+                size = (size / 2).min(MIN_PAGE_SIZE);
+                continue;
+            };
+            let largest = page.kvs().iter().map(|pair| pair.value().len()).max();
+            size = (session::MAX_RESPONSE_SIZE / 4 / largest.unwrap_or(1).max(1))
+                .clamp(1, MAX_PAGE_SIZE);
             for pair in page.kvs() {
                 let key = text(pair.key());
                 let key = key.strip_prefix(&self.prefix).unwrap_or(&key).to_owned();
@@ -335,7 +354,7 @@ impl ConfigStore for EtcdConfigStore {
     }
 
     async fn write(&self, writes: Vec<Write>, fences: &[Fence]) -> Result<(), Fault> {
-        for part in writes.chunks(MAX_TXN_OPS) {
+        for part in commit::parts_of(&writes) {
             self.commit_if(part, &[], fences).await?;
         }
         Ok(())
@@ -386,11 +405,21 @@ impl ConfigStore for EtcdConfigStore {
             let (key, options) = (self.key(OWNER), GetOptions::new().with_keys_only());
             async move { client.get(key, Some(options)).await }
         };
-        self.connection
-            .send(request)
-            .await
-            .map(drop)
-            .map_err(|error| error.fault())
+        let read = self.connection.send(request).await;
+        read.map_err(|error| error.fault())?;
+        // A full etcd still reads. It refuses each transaction with a put, even this one, whose condition never holds.
+        let request = |mut client: KvClient| {
+            let never = Compare::version(self.key(OWNER), CompareOp::Less, 0);
+            let txn = Txn::new()
+                .when([never])
+                .and_then([TxnOp::put(self.key(OWNER), "", None)]);
+            async move { client.txn(txn).await }
+        };
+        match self.connection.send(request).await {
+            // Each request reports its own permission errors.
+            Err(error) if error.cause != Cause::Denied => Err(error.fault()),
+            _ => Ok(()),
+        }
     }
 }
 

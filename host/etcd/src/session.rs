@@ -12,7 +12,7 @@ use crate::errors::{Cause, RequestError};
 use crate::options::EtcdOptions;
 
 /// The maximum response size, in bytes.
-const MAX_RESPONSE_SIZE: usize = 64 << 20;
+pub const MAX_RESPONSE_SIZE: usize = 64 << 20;
 
 /// A client, and the credentials with which it connected.
 pub struct Session {

@@ -72,6 +72,9 @@ use crate::worker::WorkerHandle;
 
 /// The annotation that requests a retry. When its value changes, the host immediately retries every object that has failed permanently.
 pub const RETRY_ANNOTATION: &str = "configurator.dev/retry";
+/// The annotation with a [`Resend`](crate::worker::Resend) as JSON. The host acts when its value changes.
+#[doc(hidden)]
+pub const RESEND_ANNOTATION: &str = "configurator.dev/resend";
 
 /// The Configurator resource that a reconciler keeps running.
 pub type ResourceReceiver = watch::Receiver<Arc<resource::Configurator>>;

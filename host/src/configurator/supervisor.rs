@@ -13,7 +13,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use super::kinds::{KindEvent, Scope, watch_both};
-use super::reconciler::{self, RETRY_ANNOTATION, ReconcilerHandle};
+use super::reconciler::{self, RESEND_ANNOTATION, RETRY_ANNOTATION, ReconcilerHandle};
 use crate::declaration::FlowSet;
 use crate::declaration::schedule_past;
 use crate::deletion::holders::KINDS_ANNOTATION;
@@ -335,6 +335,7 @@ impl Supervisor {
                         || current.meta().finalizers != resource.meta().finalizers
                         || [
                             RETRY_ANNOTATION,
+                            RESEND_ANNOTATION,
                             ROLLBACK_ANNOTATION,
                             ROLLBACK_REVISION_ANNOTATION,
                             KINDS_ANNOTATION,

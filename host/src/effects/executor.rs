@@ -26,6 +26,7 @@ use crate::cache::ReadCache;
 use crate::clock::SharedClock;
 use crate::effects::declarative::{DeclarativeRequests, status};
 use crate::effects::endpoints::pacing::Admission;
+use crate::effects::idempotency::renewals::{Fallback, Renewals};
 use crate::effects::open_call::OpenCall;
 use crate::effects::slow_servers::{SlowServers, Turns};
 use crate::effects::suspect_requests::{self, SuspectRequests};
@@ -55,6 +56,8 @@ pub(crate) struct SendContext<'a> {
     pub(crate) run: &'a Run,
     /// The idempotency keys of the plan's HTTP requests.
     pub(crate) keys: &'a IdempotencyKeys,
+    /// The writes that are new only because an earlier one has changed.
+    pub(crate) renewals: Option<&'a Renewals>,
     /// The turns at slow servers that the plan holds.
     pub(crate) turns: &'a Turns,
     /// Receives what the requests show beyond their results.
@@ -286,10 +289,21 @@ impl Executor {
                 own_write,
             }
         };
-        let scope = || Scope {
-            warnings: self.warning_handler(run, owner(step, run), redactor),
-            cache: self.cache.access(request, run, redactor),
-            ..scope(step, run, keys)
+        let fallback = (sending.renewals)
+            .and_then(|all| all.fallback(&request.name, &sending.findings.lock()));
+        let old_key = match fallback {
+            Some(Fallback::Answer(result)) => return StepResult::unchanged((**result).clone()),
+            Some(Fallback::Key(key)) => key.as_ref(),
+            None => None,
+        };
+        let scope = || {
+            let scope = scope(step, run, keys);
+            Scope {
+                warnings: self.warning_handler(run, owner(step, run), redactor),
+                cache: self.cache.access(request, run, redactor),
+                idempotency_key: old_key.cloned().unwrap_or(scope.idempotency_key),
+                ..scope
+            }
         };
         let submit = |operation: &AuthorizedOperation, first_fault| {
             self.submit(step, operation, scope(), sending, first_fault)

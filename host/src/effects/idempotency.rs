@@ -11,12 +11,14 @@
 //! effects/{uid of the configurator}/{uid of the object}/{scope}/random     the key of an unfinished run's fresh numbers
 //! ```
 
+pub(crate) mod renewals;
 mod restore;
 mod run_keys;
 mod writes;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use configurator_core::configurator::Configurator;
 use configurator_core::digest::digest_of;
@@ -57,6 +59,8 @@ pub(crate) struct Effects {
     prefix: String,
     /// True if the Configurator may send HTTP requests, or records its ticks under the same prefix.
     is_enabled: bool,
+    /// True once this worker has seen a record. A Configurator that may only GET has none, unless it marks a GET as a write.
+    has_records: AtomicBool,
     clock: SharedClock,
     memories: Part<Option<Box<ObjectMemory>>>,
     pub(crate) retry: LatestRetry,
@@ -72,6 +76,8 @@ pub(crate) struct ObjectMemory {
     unwritten: BTreeMap<String, Option<String>>,
     /// The time at which a person last resumed the object's machine.
     resumed_at: Option<Timestamp>,
+    /// The name of a request that a person wants to be sent again. It lapses when a run succeeds.
+    resend: Option<String>,
     /// The stored run key that this worker uses.
     run_key: Option<StoredKey>,
 }
@@ -144,6 +150,7 @@ impl Effects {
                     .schedule
                     .as_ref()
                     .is_some_and(|schedule| schedule.catch_up),
+            has_records: AtomicBool::new(false),
             clock,
             memories,
             retry: LatestRetry::default(),
@@ -155,6 +162,20 @@ impl Effects {
         if self.is_enabled {
             self.remember(uid, |memory| memory.resumed_at = Some(self.clock.now()));
         }
+    }
+
+    /// Records that a person wants the request with this name to be sent once more. The name may lack the prefix of `send`.
+    pub(crate) fn note_resend(&self, uid: &str, request: &str) {
+        self.remember(uid, |memory| memory.resend = Some(request.to_owned()));
+    }
+
+    /// Returns whether a person has asked for this request, and forgets that.
+    fn take_resend(&self, uid: &str, name: &str) -> bool {
+        let is_meant =
+            |wanted: &mut String| wanted == name || name.strip_prefix("send#") == Some(wanted);
+        self.recall(uid, |memory| memory.resend.take_if(is_meant))
+            .flatten()
+            .is_some()
     }
 
     fn retried_at(&self, uid: &str) -> Option<Timestamp> {
@@ -190,6 +211,9 @@ impl Effects {
             return Ok(BTreeSet::new());
         }
         let records = self.store.scan(&self.prefix).await?;
+        if records.iter().any(|(key, _)| key.ends_with(writes::LAST)) {
+            self.has_records.store(true, Ordering::Relaxed);
+        }
         let object = |(key, text): (String, String)| {
             let (uid, _) = key.strip_prefix(&self.prefix)?.split_once('/')?;
             let record: AnyRecord = serde_json::from_str(&text).ok()?;
@@ -371,6 +395,7 @@ impl Effects {
                 memory.unwritten.is_empty()
                     && memory.run_key.is_none()
                     && memory.resumed_at.is_none()
+                    && memory.resend.is_none()
             });
             result
         })

@@ -403,7 +403,7 @@ impl Driver {
             self.context.cache.forget_absences(&self.run);
         }
         if end.has_done_its_work(self.run.has_phases_left()) {
-            Box::pin(self.end_writes()).await;
+            Box::pin(self.end_writes(&end)).await;
         }
         let outcome = end.name();
         let key = &self.run.configurator().key;
@@ -563,6 +563,7 @@ impl Performer for Driver {
             size,
             "the host has no memory for the results of a waiting run, and will repeat the run later; increase the setting response_memory"
         );
+        self.warn_about_dropped_answers();
         Next::Continue(Step::Finish(self.run.finish_without_pausing(pause)))
     }
 

@@ -415,6 +415,7 @@ impl<'a> PreTerminator<'a> {
             let sending = SendContext {
                 run: self.run,
                 keys: &keys,
+                renewals: None,
                 turns: &crate::effects::slow_servers::Turns::default(),
                 findings: &parking_lot::Mutex::default(),
                 responses: self.responses,

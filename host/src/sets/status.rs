@@ -407,6 +407,22 @@ impl super::live::LiveSet {
         self.stored.status().is_some_and(|status| !is_ready(status))
     }
 
+    /// Returns whether an object of the set has yet to be created, or a server has rejected a write.
+    pub(crate) fn has_unwritten_entries(&self) -> bool {
+        let mut entries = self
+            .desired
+            .iter()
+            .flat_map(|set| set.checked.graph.entries());
+        let is_created = |key| {
+            self.members
+                .get(key)
+                .and_then(|known| known.member.as_ref())
+                .is_some_and(|member| member.uid.is_some())
+        };
+        !self.attempts.is_empty()
+            || entries.any(|entry| entry.key.partition().is_none() && !is_created(&entry.key))
+    }
+
     /// Describes a member that has failed, or whose last action a server rejected.
     pub(crate) fn first_failure(&self) -> Option<(String, Cause)> {
         let rejected = std::collections::HashSet::<String>::from_iter(

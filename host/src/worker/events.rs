@@ -56,6 +56,7 @@ pub(super) enum WorkerEvent<E> {
     Availability,
     /// The reconciler has requested a retry of every permanently failed object.
     Retry,
+    Resends(Vec<super::Resend>),
     /// The reconciler has changed the module or the canary for future runs.
     ModuleChanges(Vec<RolloutMessage>),
     /// Runs have lent or reclaimed their slots.
@@ -99,6 +100,7 @@ pub(super) enum WorkerEvent<E> {
 /// The notifications from the reconciler and the host.
 pub(super) struct Signals {
     retry: Arc<Notify>,
+    resends: Arc<Mailbox<super::Resend>>,
     module_changes: Arc<Mailbox<RolloutMessage>>,
     unavailable: watch::Receiver<BTreeMap<Server, UnavailableReason>>,
     /// `None` unless hosts share the objects.
@@ -109,10 +111,12 @@ impl Signals {
     pub(super) fn new(
         parts: &WorkerParts,
         retry: Arc<Notify>,
+        resends: Arc<Mailbox<super::Resend>>,
         module_changes: Arc<Mailbox<RolloutMessage>>,
     ) -> Self {
         Self {
             retry,
+            resends,
             module_changes,
             unavailable: parts.availability.unavailable(),
             shards: parts.claim.as_ref().map(ConfiguratorClaim::changes),
@@ -232,6 +236,7 @@ impl Worker {
         let namespaces = pin!(if_some(namespaces.map(|selected| selected.changed())));
         let unavailable = pin!(self.signals.unavailable.changed());
         let retry = pin!(self.signals.retry.notified());
+        let resends = pin!(self.signals.resends.next());
         let module_changes = pin!(self.signals.module_changes.next());
         let leftovers = pin!(self.cleaning.next());
         let records = pin!(self.parts.context.objects.changed.notified());
@@ -252,6 +257,7 @@ impl Worker {
                 Err(_) => WorkerEvent::Stop,
             }),
             () = retry => Some(WorkerEvent::Retry),
+            resends = resends => Some(WorkerEvent::Resends(resends)),
             module_changes = module_changes => Some(WorkerEvent::ModuleChanges(module_changes)),
             events = slots, if head_start.is_none() => Some(WorkerEvent::Slots(events)),
             () = kinds, if !is_draining => Some(WorkerEvent::MemberKinds),
@@ -314,6 +320,9 @@ impl Worker {
                 let now = self.now();
                 let actions = self.queue.retry_failed(now);
                 self.execute(actions);
+            }
+            WorkerEvent::Resends(resends) => {
+                resends.iter().for_each(|resend| self.on_resend(resend))
             }
             WorkerEvent::ModuleChanges(module_changes) => {
                 for change in module_changes {

@@ -110,6 +110,7 @@ pub struct WorkerHandle {
     pub report: watch::Receiver<WorkerReport>,
     pub(super) stop: CancellationToken,
     pub(super) retry: Arc<Notify>,
+    pub(super) resends: Arc<Mailbox<Resend>>,
     /// The modules that the worker's runs use. The worker may not have applied the latest requested change yet.
     pub rollout: Arc<Rollout>,
     pub(crate) stable: Version,
@@ -203,4 +204,20 @@ impl WorkerHandle {
         *self.latest_retry.lock() = Some(now);
         self.retry();
     }
+
+    pub(crate) fn resend(&self, resend: Resend) {
+        self.resends.post(resend);
+    }
+}
+
+/// A person's request to send one HTTP write of one object once more, although it has succeeded.
+#[doc(hidden)]
+#[derive(Debug, serde::Serialize, serde::Deserialize)]
+pub struct Resend {
+    /// The object, as `NAMESPACE/NAME` or `NAME`.
+    pub object: String,
+    /// The name of the request.
+    pub request: String,
+    /// A text that tells this request from an earlier one.
+    pub time: String,
 }

@@ -348,6 +348,14 @@ impl Worker {
         }
     }
 
+    fn has_other_module(&self, run: &Run) -> bool {
+        let (old, new) = (
+            run.module(),
+            self.parts.context.rollout.choose(run.members()),
+        );
+        (old.digest(), old.parameters()) != (new.digest(), new.parameters())
+    }
+
     pub(super) fn resume(
         &mut self,
         ticket: Ticket,
@@ -359,6 +367,10 @@ impl Worker {
             self.parts.context.writes.loops.begin(member, None);
         }
         match paused {
+            PausedWork::Run(run) if run.has_waited() && self.has_other_module(&run) => {
+                let start = self.run_start(members, run.chain(), run.attempts());
+                self.start(ticket, start, is_suspect);
+            }
             PausedWork::Run(mut run) => {
                 let step = run.resume();
                 self.drive(ticket, *run, step, is_suspect, false);

@@ -38,6 +38,8 @@ pub enum ErrorHint {
     NoActiveNode,
     /// The token has reached its maximum lifetime.
     MaxTtlReached,
+    /// The value exceeds a limit of the storage or of the listener.
+    TooLarge,
     /// The text adds nothing to the status.
     Generic,
 }
@@ -105,6 +107,10 @@ impl ErrorHint {
             Self::NoActiveNode
         } else if errors.contains("past the max TTL") {
             Self::MaxTtlReached
+        } else if errors.contains("value being too large")
+            || errors.contains("exceeds allowed length")
+        {
+            Self::TooLarge
         } else {
             Self::Generic
         }
@@ -139,6 +145,7 @@ fn kind_of(step: Step, cause: Cause) -> FaultKind {
                 | ErrorHint::MaxTtlReached,
             ) => FaultKind::SecretstoreUnavailable,
             (_, ErrorHint::CheckAndSet) => FaultKind::ResourceConflict,
+            (_, ErrorHint::TooLarge) => FaultKind::ResourceGeneric,
             (401 | 403, ErrorHint::Generic) => FaultKind::ResourcePermission,
             (404, ErrorHint::Generic) => FaultKind::ResourceNotFound,
             (405 | 406 | 415, ErrorHint::Generic) => FaultKind::UnsupportedResourceOperation,
@@ -183,6 +190,10 @@ mod tests {
             Cause::Status(404, ErrorHint::NoHandler),
             Cause::Status(500, ErrorHint::NoActiveNode),
             Cause::Status(500, ErrorHint::MaxTtlReached),
+            Cause::Status(
+                500,
+                ErrorHint::of("put failed due to value being too large; got 1200000 bytes"),
+            ),
         ];
         for cause in plain
             .into_iter()
@@ -230,6 +241,7 @@ mod tests {
             Status(404, NoHandler): SecretstoreUnavailable
             Status(500, NoActiveNode): SecretstoreUnavailable
             Status(500, MaxTtlReached): SecretstoreUnavailable
+            Status(500, TooLarge): ResourceGeneric
         "#]]
         .assert_eq(&table);
     }

@@ -213,13 +213,19 @@ impl VaultSecretStore {
                 let Some(StoredSecret { data, metadata }) = stored.data else {
                     return Err(failed(response.unreadable()));
                 };
-                check_format(data).map_err(|error| {
-                    Fault::new(FaultKind::ResourceGeneric, format!("{subject}: {error}"))
-                })?;
+                // The host's layout does not apply to the secrets of others.
+                let value = if self.is_grant {
+                    Document::parse(data.get())
+                } else {
+                    check_format(data).map_err(|error| {
+                        Fault::new(FaultKind::ResourceGeneric, format!("{subject}: {error}"))
+                    })?;
+                    value_of(data)
+                };
                 self.warn_of_expiry(name, &metadata);
                 let secret = Secret {
                     version: metadata.secret_version(),
-                    value: value_of(data).map_err(|error| {
+                    value: value.map_err(|error| {
                         Fault::new(
                             FaultKind::ResourceGeneric,
                             format!("{subject}: the value is {error}"),
@@ -408,6 +414,7 @@ impl VaultSecretStore {
             ErrorHint::Upgrading
             | ErrorHint::NoActiveNode
             | ErrorHint::MaxTtlReached
+            | ErrorHint::TooLarge
             | ErrorHint::Generic => Err(refusal(subject, &response)),
         }
     }
@@ -433,8 +440,8 @@ impl VaultSecretStore {
         format!("{}/{kind}/{secret_path}", encode_path(&self.mount))
     }
 
-    /// Sends a request with the current login. If Vault refuses it because the login is no longer valid, logs in again and resends the
-    /// request. This is safe because Vault did not execute the request.
+    /// Sends a request with the current login. If Vault refuses it, logs in again and resends the request, because the login may have
+    /// ended or lack a new policy. This is safe because Vault did not execute the request.
     async fn send(
         &self,
         subject: &str,
@@ -455,11 +462,14 @@ impl VaultSecretStore {
             response.map_err(|failure| failure.fault(Step::Request, subject))
         };
         let response = send(&session).await?;
-        if response.status != 403
-            || (!self.sessions.is_superseded(&session)
-                && self.sessions.is_accepted(&session).await?)
-        {
+        if response.status != 403 {
             return Ok(response);
+        }
+        if !self.sessions.is_superseded(&session) && self.sessions.is_accepted(&session).await? {
+            return match self.sessions.after_denial(&session).await {
+                Some(newer) => send(&newer).await,
+                None => Ok(response),
+            };
         }
         tracing::info!("Vault no longer accepts the login; logging in again");
         self.sessions.forget(&session);
@@ -677,6 +687,8 @@ fn refusal(subject: &str, response: &VaultResponse) -> Fault {
     let mut fault = response.to_failure().fault(Step::Request, subject);
     if response.status == 403 {
         fault.message += "; allow this request in a Vault policy for the host's token";
+    } else if response.error_hint() == ErrorHint::TooLarge {
+        fault.message += "; store a smaller value, or raise Vault's limit";
     }
     fault
 }

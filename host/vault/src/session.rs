@@ -27,6 +27,8 @@ use crate::options::{SecretText, VaultAuth};
 const LOOK_UP: &str = "auth/token/lookup-self";
 /// The endpoint at which a token renews itself. The policy `default` allows this.
 const RENEW: &str = "auth/token/renew-self";
+/// The endpoint at which a token revokes itself. The policy `default` allows this.
+const REVOKE: &str = "auth/token/revoke-self";
 /// The minimum wait before the host retries a failed renewal.
 const MIN_WAIT: Duration = Duration::from_millis(500);
 /// The longest lease, in seconds: ten years.
@@ -34,6 +36,11 @@ const MAX_LEASE: u64 = 10 * 365 * 86_400;
 
 /// The time before a probe retries a refused login. Vault locks out clients that fail too often.
 const REFUSED_WAIT: Duration = Duration::from_secs(15);
+
+/// The shortest time between two logins that denials cause.
+const DENIAL_INTERVAL: Duration = Duration::from_secs(10);
+/// That time after Vault has refused such a login. By default, Vault forgets a failed login after 15 minutes.
+const REFUSED_DENIAL_INTERVAL: Duration = Duration::from_mins(20);
 
 /// Manages the sessions of a store, one at a time.
 pub struct Sessions {
@@ -54,6 +61,22 @@ struct State {
     login: Option<WeakShared<Login>>,
     logins: u64,
     is_renewing: bool,
+    /// The time from which a denial may cause another login.
+    next_denial_login: Timestamp,
+}
+
+impl State {
+    /// Returns the login in progress. The result of a finished login is only for the callers that waited for it.
+    fn pending_login(&self) -> Option<Shared<Login>> {
+        let login = self.login.as_ref().and_then(WeakShared::upgrade);
+        login.filter(|login| login.peek().is_none())
+    }
+
+    fn start_login(&mut self, login: Login) -> Shared<Login> {
+        let login = login.shared();
+        self.login = login.downgrade();
+        login
+    }
 }
 
 type Login = BoxFuture<'static, Result<Arc<Session>, Fault>>;
@@ -146,19 +169,55 @@ impl Sessions {
             {
                 return Ok(session.clone());
             }
-            let in_flight = state.login.as_ref().and_then(WeakShared::upgrade);
-            // The result of a finished login is only for the callers that waited for it.
-            match in_flight.filter(|login| login.peek().is_none()) {
+            let pending = state.pending_login();
+            pending.unwrap_or_else(|| state.start_login(self.clone().log_in().boxed()))
+        };
+        login.await
+    }
+
+    /// Returns a newer session than one that Vault has denied a request, because a token keeps the policies that its role had at the login.
+    /// Returns `None` if there is no role, if the last such login is too recent, or if the login fails. The old session then stays.
+    pub async fn after_denial(self: &Arc<Self>, denied: &Session) -> Option<Arc<Session>> {
+        if matches!(self.auth, VaultAuth::Token { .. }) {
+            return None;
+        }
+        let login = {
+            let (mut state, now) = (self.state(), self.clock.now());
+            if let Some(newer) =
+                (state.session.as_ref()).filter(|current| current.number != denied.number)
+            {
+                return Some(newer.clone());
+            }
+            match state.pending_login() {
                 Some(login) => login,
+                None if now < state.next_denial_login => return None,
                 None => {
-                    let this = self.clone();
-                    let login: Shared<Login> = async move { this.log_in().await }.boxed().shared();
-                    state.login = login.downgrade();
-                    login
+                    state.next_denial_login = now.after(DENIAL_INTERVAL);
+                    state.start_login(self.clone().replace_token(denied.token.clone()).boxed())
                 }
             }
         };
-        login.await
+        login.await.ok()
+    }
+
+    /// Logs in, and revokes the old token, so that a lasting denial does not fill Vault with tokens.
+    async fn replace_token(self: Arc<Self>, old: HeaderValue) -> Result<Arc<Session>, Fault> {
+        let session = self.clone().log_in().await.inspect_err(|fault| {
+            tracing::warn!(%fault, "cannot log in to Vault again after a denial; the host keeps its token, with the policies that it has");
+            if fault.retry_after == Some(REFUSED_WAIT) {
+                self.state().next_denial_login = self.clock.now().after(REFUSED_DENIAL_INTERVAL);
+            }
+        })?;
+        let request = Request {
+            method: &Method::POST,
+            path: REVOKE,
+            token: Some(&old),
+            credential: None,
+            body: Some("{}"),
+        };
+        // A token that stays expires by itself.
+        drop(self.client.send(request).await);
+        Ok(session)
     }
 
     /// Returns whether Vault still accepts the session's token. Vault returns the same error for an expired token as for a request that the

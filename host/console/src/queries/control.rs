@@ -1,11 +1,12 @@
 //! Retries, suspends, approves and rolls back a Configurator. No function waits for the hosts.
 
-use configurator_host::configurator::reconciler::RETRY_ANNOTATION;
+use configurator_host::configurator::reconciler::{RESEND_ANNOTATION, RETRY_ANNOTATION};
 use configurator_host::objects;
 use configurator_host::resource::{
     Configurator, ConfiguratorStatus, RolloutStatus, StageStatus, kind_of,
 };
 use configurator_host::rollout::canary::{ROLLBACK_ANNOTATION, ROLLBACK_REVISION_ANNOTATION};
+use configurator_host::worker::Resend;
 use kube::api::{Patch, PatchParams};
 use kube::{Client, ResourceExt as _};
 use serde_json::{Value, json};
@@ -17,17 +18,45 @@ use crate::Error;
 /// # Errors
 /// Fails if the Configurator is suspended, or the cluster rejects the change.
 pub async fn retry(client: &Client, found: &Configurator) -> Result<(), Error> {
+    let now = jiff::Timestamp::now().to_string();
+    request(client, found, RETRY_ANNOTATION, now).await
+}
+
+/// Asks the hosts to send one HTTP write of one object once more.
+///
+/// # Errors
+/// Fails like [`retry`].
+#[doc(hidden)]
+pub async fn resend(
+    client: &Client,
+    found: &Configurator,
+    object: String,
+    name: String,
+) -> Result<(), Error> {
+    let resend = Resend {
+        object,
+        request: name,
+        time: jiff::Timestamp::now().to_string(),
+    };
+    request(client, found, RESEND_ANNOTATION, json!(resend).to_string()).await
+}
+
+async fn request(
+    client: &Client,
+    found: &Configurator,
+    annotation: &str,
+    value: String,
+) -> Result<(), Error> {
     if found.spec.suspend {
         let key = found.key();
         return Err(Error::conflict(format!(
             "{key} is suspended; run `configurator resume {key}` first"
         )));
     }
-    let now = jiff::Timestamp::now().to_string();
     patch(
         client,
         found,
-        json!({"metadata": {"annotations": {RETRY_ANNOTATION: now}}}),
+        json!({"metadata": {"annotations": {annotation: value}}}),
     )
     .await
 }

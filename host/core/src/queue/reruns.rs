@@ -36,14 +36,36 @@ impl<R> Queue<R> {
         actions.collect()
     }
 
-    /// Queues another run for each object whose uid matches `is_selected`, though its content is unchanged. This includes objects that
-    /// failed permanently. Runs that are in progress or paused continue, and the new runs follow them. Abandons a run that waits for
+    /// Immediately runs this object, unless a run is about to call its handler anyway.
+    #[doc(hidden)]
+    pub fn retry_object(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
+        let is_due = self.objects.get(key).is_some_and(|state| match state.work {
+            Work::Running(_) => false,
+            Work::Paused(ticket) => (self.paused.get(&ticket))
+                .is_some_and(|paused| paused.awaits == AwaitedObjects::Members),
+            Work::Idle | Work::Queued(_) | Work::Delayed(_) => true,
+        });
+        match is_due {
+            true => self.retry_now(key, now),
+            false => Vec::new(),
+        }
+    }
+
+    /// Queues another run for each object whose uid matches `is_selected`, though its content is unchanged. This includes objects and
+    /// cleanups that failed permanently. Runs that are in progress or paused continue, and the new runs follow them. Abandons a run that waits for
     /// objects, because those objects may never become ready.
     pub fn rerun_matching(
         &mut self,
         is_selected: impl Fn(&str) -> bool,
         now: Timestamp,
     ) -> Vec<Action<R>> {
+        let cleanups = self.objects.iter().filter(|(_, state)| {
+            let deleting = state.live.as_ref().filter(|live| live.is_deleting);
+            let uid = state.failed_cleanup().or(deleting.map(|live| &*live.uid));
+            state.is_failed && state.work == Work::Idle && uid.is_some_and(&is_selected)
+        });
+        let cleanups = Vec::from_iter(cleanups.map(|(key, _)| key.clone()));
+        let mut actions = Vec::from_iter(cleanups.iter().flat_map(|key| self.retry_now(key, now)));
         self.restart_waits(&is_selected, now);
         let all = self.objects.iter();
         let all: Vec<(ObjectRef, Work)> =
@@ -65,7 +87,8 @@ impl<R> Queue<R> {
                 self.note_cause(&key, RunCause::Module);
             }
         }
-        self.finish_call(now)
+        actions.extend(self.finish_call(now));
+        actions
     }
 
     /// Abandons and restarts the runs of matching objects that wait for other objects. Returns the resulting actions.

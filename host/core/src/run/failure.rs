@@ -10,6 +10,7 @@ use crate::machine::event::LeafFailure;
 use crate::machine::state::NodeError;
 use crate::parking::Server;
 use crate::plan::Failure;
+use crate::request::Operation;
 use crate::retry::{self, Decision, RetryVerdict};
 
 impl Run {
@@ -64,8 +65,21 @@ impl Run {
     }
 
     /// Ends a run that the host cannot keep in memory during a pause. A chain restarts after the same delay. An entry of a machine fails,
-    /// and its phase decides about a retry.
+    /// and its phase decides about a retry. A chain that would repeat a command fails as if its outcome were unknown.
     pub fn finish_without_pausing(&mut self, pause: Pause) -> Finish {
+        let command = self.kept_write(|operation| matches!(operation, Operation::Exec(_)));
+        if let (Some(name), None) = (command, &self.leaf) {
+            let message = format!(
+                "the command {name:?} has run, but the host has no memory to keep its result while the run waits; raise the host's response_memory, then run `configurator retry`, which runs it again"
+            );
+            return Finish::Failed {
+                failure: host_failure(
+                    Fault::new(FaultKind::OutcomeUnknown, message),
+                    Reaction::Fail,
+                ),
+                failures: self.attempts.failures.saturating_add(1),
+            };
+        }
         let (after, failure, attempts) = match pause {
             Pause::Resend {
                 after,
@@ -135,6 +149,10 @@ impl Run {
             false => format!("{happened} (phase {:?})", self.phase()),
         };
         let is_caused_by_module = !matches!(fault, CallFault::Host { .. });
+        let message = match fault {
+            CallFault::Handler(_) | CallFault::Trap { .. } => self.with_ways_out(message),
+            _ => message,
+        };
         let fault = Fault::new(FaultKind::ResourceGeneric, message).with_retry_after(retry_after);
         self.handle_failure(Failure {
             is_caused_by_module,

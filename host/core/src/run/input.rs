@@ -15,6 +15,7 @@ impl Run {
     /// Starts the current phase from its beginning.
     pub(super) fn enter(&mut self) -> Step {
         self.samples.clear();
+        self.outside.wait.until = None;
         let is_pipeline = self.position < self.phases().len() && !self.steps().is_empty();
         self.pipeline = is_pipeline.then(Box::default);
         self.call()

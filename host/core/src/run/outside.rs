@@ -7,10 +7,12 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use super::cleanup_wait::CleanupWait;
 use super::links::Links;
 use super::set::SetProgress;
-use super::{Finish, Run, RunMember, RunTrigger, Step};
+use super::{Chain, Finish, Run, RunMember, RunTrigger, Step};
 use crate::digest::digest_of;
+use crate::effect::renewal::{endpoint_name, is_idempotent};
 use crate::effect::throttling::is_throttled;
 use crate::effect::{Findings, REDACTED, is_lost, is_repeatable};
 use crate::fault::{FaultKind, Reaction};
@@ -22,6 +24,8 @@ use crate::time::Timestamp;
 
 /// The age at which a listing starts again instead of continuing at its page.
 const MAX_READ_AGE: Duration = Duration::from_secs(3600);
+/// The length in bytes up to which a handler's error precedes the host's advice.
+const MAX_ERROR_BEFORE_ADVICE: usize = 500;
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Outside {
@@ -37,6 +41,7 @@ pub(super) struct Outside {
     kept_reads: usize,
     is_redacted: bool,
     pub(super) links: Links,
+    pub(super) wait: CleanupWait,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -46,6 +51,8 @@ struct Attempt {
     is_throttled: bool,
     /// See [`Findings::skipped`].
     skipped: BTreeSet<String>,
+    /// See [`Findings::replayed`]. The latest comes last.
+    replayed: Vec<String>,
 }
 
 #[derive(Debug, Clone)]
@@ -64,6 +71,7 @@ impl Run {
         let outside = &mut self.outside;
         outside.is_redacted |= findings.is_redacted;
         outside.attempt.skipped.extend(findings.skipped);
+        outside.attempt.replayed.extend(findings.replayed);
         if !findings.lost.is_empty() {
             outside.attempt.has_doubt = true;
             outside.lost_in = Some(self.position);
@@ -98,12 +106,63 @@ impl Run {
     #[doc(hidden)]
     #[must_use]
     pub fn kept_post(&self) -> Option<&str> {
+        self.kept_write(
+            |operation| matches!(operation, Operation::Http(http) if http.method == "POST"),
+        )
+    }
+
+    /// Returns the name of an HTTP write that only the memory of this run keeps from taking effect twice.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn unguarded_write(&self) -> Option<&str> {
+        let is_guarded = |url: &str| {
+            let mut endpoints = self.configurator.capabilities.endpoints.iter();
+            endpoints.any(|one| Some(&*one.name) == endpoint_name(url) && one.honors_keys.is_some())
+        };
+        self.kept_write(|operation| matches!(operation, Operation::Http(http) if !is_idempotent(&http.method) && !is_guarded(&http.url)))
+    }
+
+    /// Returns the name of such a write whose answer a retry would keep.
+    pub(super) fn kept_write(&self, is_wanted: impl Fn(&Operation) -> bool) -> Option<&str> {
         let earlier = self.outside.phases.values().flat_map(|(_, writes)| writes);
-        let (name, _) = earlier.chain(&self.successes).find(|(_, (operation, _))| {
-            matches!(operation, Operation::Http(http) if http.method == "POST")
-                && !is_repeatable(operation)
-        })?;
+        let mut kept = earlier.chain(&self.successes);
+        let (name, _) =
+            kept.find(|(_, (operation, _))| is_wanted(operation) && !is_repeatable(operation))?;
         Some(name)
+    }
+
+    /// Returns the phase and the name of each request whose answer this attempt has.
+    #[doc(hidden)]
+    pub fn answered(&self) -> impl Iterator<Item = (&str, &str)> {
+        let answers = self.outside.answers.keys();
+        answers.filter_map(|(position, name)| Some((&*self.phases().get(*position)?.name, &**name)))
+    }
+
+    /// Adds the ways out to the error of a handler that has got the answer of an earlier success.
+    pub(super) fn with_ways_out(&self, error: String) -> String {
+        let replayed = &self.outside.attempt.replayed;
+        let (Some(name), [member], None) = (replayed.last(), &self.members[..], &self.leaf) else {
+            return error;
+        };
+        let others = match replayed.len() {
+            1 => String::new(),
+            count => format!(" (one of {count})"),
+        };
+        let other_way = match self.chain {
+            Chain::Phases => "change the object",
+            Chain::Deletion => "give up the cleanup with `configurator release`",
+        };
+        let advice = format!(
+            "the request {name:?}{others} has succeeded before, and each retry gets its stored answer; if that is the cause, run `configurator retry {} --object {} --resend {:?}`, or {other_way}",
+            self.configurator.key,
+            member.key,
+            name.strip_prefix("send#").unwrap_or(name),
+        );
+        // A status has only the start of a long message.
+        match error.len() > MAX_ERROR_BEFORE_ADVICE {
+            true => format!("{advice}; the error: {error}"),
+            false => format!("{error}; {advice}"),
+        }
     }
 
     /// Returns a digest of all that the run has read for these objects, beyond what its [trigger](crate::trigger) covers.
@@ -279,6 +338,17 @@ impl Run {
         }
     }
 
+    /// Ends an attempt that has not failed, and keeps only the writes that no server has answered with an error.
+    pub(super) fn keep_only_writes(&mut self) {
+        self.successes.retain(|_, (operation, result)| {
+            is_write(operation)
+                && (result.http_response.as_ref()).is_none_or(|http| http.status < 400)
+        });
+        let (outside, position) = (&mut self.outside, self.position);
+        outside.answers.retain(|(phase, _), _| *phase < position);
+        (outside.attempt, outside.kept_reads) = (Attempt::default(), 0);
+    }
+
     fn kept_reads(&self) -> impl Iterator<Item = &RequestResult> {
         let reads = self.successes.values();
         reads.filter_map(|(operation, result)| is_repeatable(operation).then_some(result))
@@ -321,6 +391,7 @@ impl Run {
         let earlier = self.outside.phases.remove(&position);
         (self.entered_at, self.successes) = earlier.unwrap_or((now, EarlierSuccesses::new()));
         (self.position, self.outside.kept_reads) = (position, 0);
+        self.outside.wait = CleanupWait::default();
     }
 
     /// Returns to the root phase if a write may have happened, and an earlier phase has made the look-up.

@@ -10,15 +10,13 @@ use super::{Chain, Run, Step};
 use crate::fault::Fault;
 use crate::handler::{Cause, HandlerInput, HandlerOutput, HandlerState, Outcome};
 use crate::module::RunModule;
-use crate::output::{invalid, unsupported};
+use crate::output::invalid;
 use crate::pipeline::draft::Draft;
 use crate::pipeline::{HandlerRef, MAX_READ_ROUNDS, MIN_REQUEUE, PipelineStep};
 use crate::plan::{self, Plan};
 use crate::request::Request;
 use crate::result::RequestResult;
 use crate::time::Timestamp;
-
-const NO_REQUEUE: &str = "the phases of a deletion cannot be requeued; return an error to retry";
 
 /// The progress of a pipeline. A failure discards it, so every attempt starts at the first step and reads again.
 #[derive(Debug, Clone, Default)]
@@ -101,9 +99,6 @@ impl Run {
                 output.remove_from_plan.clear();
                 return Ok(self.on_output(output, false, now));
             }
-            Outcome::Again(_) if self.chain == Chain::Deletion => {
-                return Err(unsupported(NO_REQUEUE.to_owned()));
-            }
             Outcome::Done | Outcome::Again(_) | Outcome::Wait(_) | Outcome::Stop => {}
         }
         let (stops, steps) = (output.outcome == Outcome::Stop, self.steps().len());
@@ -183,7 +178,7 @@ impl Run {
         self.on_requeue(output, is_partial, now)
     }
 
-    /// Continues with an output. In a chain, its outcome `again` becomes a requeue.
+    /// Continues with an output. In a chain, its outcome `again` becomes a requeue, or the wait of a cleanup.
     pub(super) fn on_requeue(
         &mut self,
         mut output: HandlerOutput,
@@ -191,12 +186,14 @@ impl Run {
         now: Timestamp,
     ) -> Step {
         if let (Outcome::Again(after), None) = (&output.outcome, &self.leaf) {
-            if self.chain == Chain::Deletion {
-                return self.refuse_output(unsupported(NO_REQUEUE.to_owned()));
-            }
             // The handler has computed the delay from its own `now`, which an outage leaves behind.
             let at = (self.entered_at.after(after.unwrap_or_default())).max(now.after(MIN_REQUEUE));
-            self.requeue_at = Some(self.requeue_at.map_or(at, |earlier| earlier.min(at)));
+            match self.chain {
+                Chain::Phases => {
+                    self.requeue_at = Some(self.requeue_at.map_or(at, |earlier| earlier.min(at)));
+                }
+                Chain::Deletion => self.outside.wait.until = Some(at),
+            }
             output.outcome = Outcome::Done;
         }
         self.on_output(output, is_partial, now)

@@ -27,7 +27,8 @@ impl Run {
             return step;
         }
         // Without a failure, this phase's entry is complete, and the host never sends its requests again.
-        if results.iter().any(|result| result.error.is_some()) {
+        if self.outside.wait.until.is_some() || results.iter().any(|result| result.error.is_some())
+        {
             plan::record_successes(&plan, &results, &mut self.successes);
         }
         self.waiting = None;
@@ -73,6 +74,9 @@ impl Run {
             return self.handle_failure(failure);
         }
         self.end_refusals();
+        if let Some(until) = self.outside.wait.until.take() {
+            return self.wait_until(until, now);
+        }
         for (_, request) in output::apply_requests(&plan) {
             let phase = self.phase().to_owned();
             self.applied.insert(output::apply_target(request), phase);

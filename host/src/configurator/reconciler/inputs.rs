@@ -9,7 +9,7 @@ use tokio::sync::watch;
 
 use super::diagnosis::Diagnosis;
 use super::events::ReconcilerEvent;
-use super::{RETRY_ANNOTATION, Reconciler};
+use super::{RESEND_ANNOTATION, RETRY_ANNOTATION, Reconciler};
 use crate::declaration::{self, FlowSet};
 use crate::host_context::HostContext;
 use crate::parameters::ParameterSources;
@@ -32,6 +32,7 @@ pub(super) struct Inputs {
     pub(super) webhook_failure_end: Option<Timestamp>,
     pub(super) diagnosis: Diagnosis,
     last_retry_request: Option<String>,
+    last_resend_request: Option<String>,
     /// The digest and the revision of the last requested rollback.
     requested_rollback: Option<(String, Option<String>)>,
 }
@@ -47,6 +48,7 @@ impl Inputs {
             webhook_failure_end: None,
             diagnosis: Diagnosis::new(host),
             last_retry_request: None,
+            last_resend_request: None,
             requested_rollback: None,
         }
     }
@@ -72,6 +74,7 @@ impl Reconciler {
         self.inputs.flows.mark_unchanged();
         self.take_flow_change(resource);
         self.inputs.last_retry_request = resource.annotations().get(RETRY_ANNOTATION).cloned();
+        self.inputs.last_resend_request = resource.annotations().get(RESEND_ANNOTATION).cloned();
         self.take_rollback_request(resource);
     }
 
@@ -108,6 +111,7 @@ impl Reconciler {
 
     /// Retries permanently failed objects if the retry annotation has a new value.
     pub(super) fn retry(&mut self, resource: &resource::Configurator) {
+        self.resend(resource);
         let requested = resource.annotations().get(RETRY_ANNOTATION).cloned();
         if requested == self.inputs.last_retry_request || requested.is_none() {
             return;
@@ -117,6 +121,24 @@ impl Reconciler {
             worker.retry_on_request(self.host.clock.now());
         }
         self.repeat_rehearsal();
+    }
+
+    /// Passes a new value of the annotation for a resend to the worker.
+    fn resend(&mut self, resource: &resource::Configurator) {
+        let requested = resource.annotations().get(RESEND_ANNOTATION);
+        let Some(text) =
+            requested.filter(|text| Some(*text) != self.inputs.last_resend_request.as_ref())
+        else {
+            return;
+        };
+        self.inputs.last_resend_request = Some(text.clone());
+        match (serde_json::from_str(text), &self.worker) {
+            (Ok(resend), Some(worker)) => worker.resend(resend),
+            (Ok(_), None) => {}
+            (Err(error), _) => {
+                tracing::warn!(configurator = %resource.key(), %error, "the annotation {RESEND_ANNOTATION} is invalid; set it with `configurator retry --resend`");
+            }
+        }
     }
 
     /// Returns whether a user has just requested a rollback, which applies to all objects at once. The requested module may already be

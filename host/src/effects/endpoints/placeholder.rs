@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use configurator_core::desired::Content;
-use configurator_core::effect::{REDACTED, is_safe};
+use configurator_core::effect::{REDACTED, is_repeatable, is_safe};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::handler::HandlerOutput;
 use configurator_core::metric;
@@ -54,7 +54,7 @@ fn writes_placeholder(request: &Request) -> bool {
         |bytes: &Option<Vec<u8>>| bytes.as_ref().is_some_and(|bytes| is_in(bytes, MAX_DEPTH));
     match &request.operation {
         Operation::Http(http) => {
-            !is_safe(&http.method)
+            !(is_safe(&http.method) && is_repeatable(&request.operation))
                 && (is_in_bytes(&http.body) || is_in_json(&(&http.url, &http.headers)))
         }
         Operation::Exec(exec) => is_in_bytes(&exec.stdin) || is_in_json(&exec.command),

@@ -6,11 +6,11 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::effect::{self, Repetition};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::plan::PlannedStep;
-use configurator_core::request::ObjectRef;
 use configurator_core::result::SinkResponse;
 use configurator_core::run::{Chain, Run, RunMember};
 
 use super::{Executor, SendContext, owner};
+use crate::effects::idempotency::renewals::Renewals;
 use crate::sinks::Scope;
 use crate::telemetry::events::{HostEvent, Subject};
 use crate::telemetry::redaction::Redactor;
@@ -23,6 +23,20 @@ const GRACE: Duration = Duration::from_secs(30);
 /// Returns the timeout of a request, or `None` for the default of its sink.
 pub(super) fn timeout_of(step: &PlannedStep) -> Option<Duration> {
     (step.request.timeout).or_else(|| Repetition::of_http_write(step).map(|_| WRITE_TIMEOUT))
+}
+
+fn sentence(step: &PlannedStep, rest: &str) -> String {
+    let request = &step.request;
+    format!(
+        "the request {:?} ({}) {rest}",
+        request.name, request.operation
+    )
+}
+
+/// Returns the objects for which a request is sent.
+fn owners<'a>(step: &'a PlannedStep, run: &'a Run) -> impl Iterator<Item = &'a RunMember> {
+    let members = run.members().iter();
+    members.filter(|member| step.request.of.as_ref().is_none_or(|of| *of == member.key))
 }
 
 impl Executor {
@@ -60,6 +74,29 @@ impl Executor {
         Err(Fault::new(FaultKind::HttpUnavailable, message))
     }
 
+    /// Publishes the Event about a write that is sent again on purpose. `rest` continues a sentence about the request.
+    pub(crate) fn report_repetition(
+        &self,
+        step: &PlannedStep,
+        run: &Run,
+        redactor: &Redactor,
+        rest: &str,
+    ) {
+        let Some(publisher) = &self.publisher else {
+            return;
+        };
+        for member in owners(step, run) {
+            let subject = Subject::watched(run.configurator(), &member.key, &member.uid);
+            let event = HostEvent::normal(
+                subject,
+                "WriteRepeated",
+                String::new(),
+                sentence(step, rest),
+            );
+            publisher.emit(redactor.pass(event).map(HostEvent::distinct));
+        }
+    }
+
     /// Adds what an HTTP request has shown to the findings of its plan.
     pub(super) async fn review(
         &self,
@@ -73,6 +110,11 @@ impl Executor {
         let result = response
             .as_ref()
             .map(|response| response.http_response.as_ref());
+        if sending.renewals.is_some_and(Renewals::awaits_successes)
+            && matches!(result, Ok(Some(response)) if response.status < 400)
+        {
+            sending.findings.lock().succeeded.insert(name.clone());
+        }
         if let Some((_, repetition)) = Repetition::of_http_write(step)
             && effect::is_lost(result, facts.has_left)
         {
@@ -102,13 +144,8 @@ impl Executor {
         redactor: &Redactor,
         rest: &str,
     ) {
-        let message = format!(
-            "the request {:?} ({}) {rest}",
-            step.request.name, step.request.operation
-        );
-        let is_owner = |key: &ObjectRef| step.request.of.as_ref().is_none_or(|of| of == key);
-        for member in run.members().iter().filter(|member| is_owner(&member.key)) {
-            self.warn_about_object(run, member, redactor, message.clone());
+        for member in owners(step, run) {
+            self.warn_about_object(run, member, redactor, sentence(step, rest));
         }
     }
 

@@ -1,6 +1,11 @@
 //! Applies the [rule for effects](configurator_core::effect) to the HTTP writes of a plan, and stores what the next attempt must know.
 
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+use std::sync::atomic::Ordering;
+
 use configurator_core::digest::digest_of;
+use configurator_core::effect::renewal::{self, Renewal};
 use configurator_core::effect::{
     self, Decision, Doubt, Findings, Intention, LastWrite, Outcome, Repetition, Stored,
 };
@@ -17,6 +22,7 @@ use configurator_guest::module::Module;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use super::renewals::{Change, Fallback, Renewals};
 use super::{Effects, ObjectEffects, RunEffects, cipher_of, prefix_of, store_fault};
 use crate::effects::executor::IdempotencyKeys;
 use crate::records::seal::StateKey;
@@ -51,9 +57,20 @@ pub(super) struct WriteRecord {
     /// True if a run has succeeded without this write's response, and an Event has said so.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_reported: bool,
-    /// The sealed [`Answer`] of a guarded write, until its run succeeds.
+    /// The sealed [`Answer`] of a guarded write, until its run succeeds. Empty if it is too large.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     answer: Option<String>,
+    /// A MAC over the endpoint. Earlier releases store none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) endpoint: Option<String>,
+    /// True if the write is for all objects of a batch.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_shared: bool,
+    /// True if the request differs from the one before, and had not succeeded when it left.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_change: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) renewal: Option<Renewal>,
 }
 
 /// A response, and whether the host may have redacted it.
@@ -79,7 +96,7 @@ impl WriteRecord {
         self.is_open() && (self.is_guarded || !self.is_reported)
     }
 
-    fn text(&self) -> Option<String> {
+    pub(super) fn text(&self) -> Option<String> {
         serde_json::to_string(self).ok()
     }
 }
@@ -113,6 +130,11 @@ pub(crate) struct KeyedPlan {
     pub(crate) doubts: Vec<(usize, Doubt)>,
     /// True if the host may have redacted a stored answer.
     pub(crate) is_redacted: bool,
+    /// The indexes of the steps that only a renewal repeats, each with the rest of the sentence for its Event.
+    pub(crate) repeated: Vec<(usize, String)>,
+    /// See [`Findings::replayed`].
+    pub(crate) replayed: BTreeSet<String>,
+    pub(crate) renewals: Renewals,
     leaving: Vec<LeavingWrite>,
 }
 
@@ -131,6 +153,7 @@ struct LeavingWrite {
     record: WriteRecord,
     /// The stored request and the record before this attempt.
     before: [Option<String>; 2],
+    change: Option<Change>,
 }
 
 /// Where a write is stored, and what its secrets are bound to.
@@ -146,6 +169,10 @@ struct AskedWrite<'a> {
     step: &'a PlannedStep,
     request: &'a HttpRequest,
     repetition: Repetition,
+    /// The answer that the run has kept from an earlier attempt. `step` would then send the request again.
+    kept: Option<&'a RequestResult>,
+    /// True if a person has just asked to send it again.
+    is_requested: bool,
     place: Place,
     basis: String,
     state_key: &'a StateKey,
@@ -167,19 +194,23 @@ impl Effects {
         fences: &[Fence],
     ) -> Result<KeyedPlan, Fault> {
         let mut keyed = KeyedPlan::default();
-        let requests = Vec::from_iter(tracked_writes(plan, run));
+        let requests = writes_of(plan, run);
         if requests.is_empty() {
             return Ok(keyed);
         }
+        self.has_records.store(true, Ordering::Relaxed);
         let state_key = self.key.get().await?;
         let cipher = &cipher_of(state_key);
-        let members = (requests.iter()).flat_map(|(_, step, ..)| members_of(step, run));
+        // The first object has the records of the writes for a whole batch.
+        let members = (requests.iter()).flat_map(|write| members_of(&write.step, run));
+        let members = members.chain(run.members().first());
         let module = module.digest().hex();
         let mut writes =
             (self.load_missing(run, members, module.as_bytes(), known, fences)).await?;
         writes.extend(self.store_run_key(run, cipher, known)?);
         let numbers = known.run_key.map(|key| key.used.0).unwrap_or_default();
-        for (index, step, request, repetition) in requests {
+        for write in &requests {
+            let (index, step) = (write.index, &*write.step);
             let members = members_of(step, run);
             let cause = known.cause_of(members, &self.origins);
             let Some(RunMember { uid, .. }) = members.first() else {
@@ -196,13 +227,18 @@ impl Effects {
                 basis: state_key.seal(&[&basis, &numbers]),
                 run,
                 step,
-                request,
-                repetition,
+                request: write.request,
+                repetition: write.repetition,
+                kept: write.kept,
+                is_requested: members
+                    .iter()
+                    .any(|member| self.take_resend(&member.uid, &step.request.name)),
                 place,
                 state_key,
                 cipher,
             };
             let times = (self.clock.now(), self.retried_at(uid));
+            let leaving = keyed.leaving.len();
             if let Some(replaced) =
                 asked.answer((index, uid), object, times, &mut keyed, &mut writes)?
                 && let Some(step) =
@@ -210,7 +246,17 @@ impl Effects {
             {
                 *step = replaced;
             }
+            if let Some(change) = keyed
+                .leaving
+                .get(leaving)
+                .and_then(|write| write.change.as_ref())
+            {
+                keyed
+                    .renewals
+                    .mark_followers(change, (plan, index), run, known);
+            }
         }
+        keyed.renewals.store_marks(known, &mut writes);
         if let Err(fault) = self.write(writes, known, fences).await {
             // The store may have taken the records, although nothing will leave.
             self.record_outcomes(&keyed, &[], &Findings::default(), cipher, known);
@@ -230,10 +276,7 @@ impl Effects {
         let first = request.replacen(&prefix_of(&current), &prefix_of(&origin), 1);
         Place {
             // An unknown outcome also concerns the next entry of a leaf.
-            record: format!(
-                "{prefix}{}{LAST}",
-                digest_of([entry.phase, name].map(str::as_bytes))
-            ),
+            record: format!("{prefix}{}", record_name(entry.phase, name)),
             purpose: format!("{first} {cause}"),
             request,
         }
@@ -269,12 +312,16 @@ impl Effects {
         cipher: &Cipher,
         known: &mut RunEffects,
     ) {
-        for write in (keyed.leaving.iter()).filter(|write| !findings.lost.contains(&write.name)) {
+        for write in &keyed.leaving {
+            let is_old = keyed.renewals.fallback(&write.name, findings).is_some();
+            if findings.lost.contains(&write.name) && !is_old {
+                continue;
+            }
             let result = results
                 .iter()
                 .find(|result| result.request_name == write.name);
-            let texts = match result.filter(|result| result.error.is_none()) {
-                // The request has not left the host.
+            let texts = match result.filter(|result| result.error.is_none() && !is_old) {
+                // The request has not left the host, or not as a new one.
                 None => write.before.clone(),
                 Some(result) => {
                     let mut record = write.record.clone();
@@ -288,27 +335,36 @@ impl Effects {
                         }
                         Some(response) if record.is_guarded => {
                             let answer = (response, findings.is_redacted);
-                            record.answer =
-                                seal(cipher, &write.place.purpose, &answer).ok().flatten();
+                            let sealed = seal(cipher, &write.place.purpose, &answer);
+                            record.answer = Some(sealed.ok().flatten().unwrap_or_default());
                         }
                         _ => {}
                     }
                     [None, record.text()]
                 }
             };
-            let Some(object) = known.objects.get_mut(&write.uid) else {
-                continue;
-            };
-            for (key, text) in [&write.place.request, &write.place.record]
-                .into_iter()
-                .zip(texts)
-            {
-                if object.set(key, text.clone()).is_some() {
-                    self.remember(&write.uid, |memory| {
-                        memory.unwritten.insert(key.clone(), text)
-                    });
-                }
+            let keys = [&write.place.request, &write.place.record];
+            for (key, text) in keys.into_iter().zip(texts) {
+                self.set_later((&write.uid, key), text, known);
             }
+        }
+        for (uid, key) in keyed.renewals.failed_marks(findings) {
+            let text = known
+                .objects
+                .get(uid)
+                .and_then(|object| object.without_mark(key));
+            self.set_later((uid, key), text, known);
+        }
+    }
+
+    /// Changes or removes an entry. The object's next write to the store takes that along.
+    fn set_later(&self, (uid, key): (&str, &str), text: Option<String>, known: &mut RunEffects) {
+        let object = known.objects.get_mut(uid);
+        if object
+            .and_then(|object| object.set(key, text.clone()))
+            .is_some()
+        {
+            self.remember(uid, |memory| memory.unwritten.insert(key.to_owned(), text));
         }
     }
 
@@ -326,20 +382,28 @@ impl Effects {
             .then_some(OpenWrite::Found)
     }
 
-    /// Ends what guards the writes of a run that has succeeded. Its answers go, and so does each doubt that its look-up has settled.
+    /// Ends what guards the writes of a run that has succeeded. Its answers go, unless it `needs_answers`, and so does each doubt that its
+    /// look-up has settled.
     /// Returns the objects with a write that may still arrive, each time only once, and those whose records are unreadable.
     pub(crate) async fn end_guards<'r>(
         &self,
         run: &'r Run,
+        needs_answers: bool,
         known: &mut RunEffects,
         fences: &[Fence],
     ) -> Vec<(&'r RunMember, OpenWrite)> {
         let mut overtaken = Vec::new();
-        if !effect::may_write(&run.configurator().capabilities) {
+        for member in run.members() {
+            self.recall(&member.uid, |memory| memory.resend = None);
+        }
+        if !effect::may_write(&run.configurator().capabilities)
+            && !self.has_records.load(Ordering::Relaxed)
+        {
             return overtaken;
         }
         // A step and a cleanup may be repeated until their end is stored, and have a cause of their own.
-        let drops_answers = run.chain() == Chain::Phases && run.role() != Some(Role::Node);
+        let drops_answers =
+            !needs_answers && run.chain() == Chain::Phases && run.role() != Some(Role::Node);
         let ending = async {
             for member in run.members() {
                 let scope = Trigger::of(run, member, &[]).scope;
@@ -394,6 +458,10 @@ impl AskedWrite<'_> {
     ) -> Result<Option<PlannedStep>, Fault> {
         let (step, name) = (self.step, &self.step.request.name);
         self.adopt_renamed(object, writes);
+        if self.is_requested {
+            self.mark_requested(object);
+            keyed.renewals.confirm(&self.place.record);
+        }
         let before =
             [&self.place.request, &self.place.record].map(|key| object.entries.get(key).cloned());
         let [sealed_request, text] = &before;
@@ -407,8 +475,21 @@ impl AskedWrite<'_> {
                 .as_ref()
                 .map(|stored| self.record_of_earlier_release(stored))
         });
+        if self.kept.is_some()
+            && last
+                .as_ref()
+                .is_none_or(|last| last.renewal.is_none() || last.is_open())
+        {
+            return Ok(None);
+        }
         let mut record = self.record(self.request, 0);
         let mut replaced = None;
+        let mut change = Some(Change {
+            name: name.clone(),
+            endpoint: self.endpoint(),
+            counts_if_lost: true,
+            may_be_old: last.is_none() && self.is_left_to_handler(),
+        });
         if let Some(mut last) = last {
             let stored =
                 stored.filter(|stored| self.key_of(stored, last.last.generation) == last.key);
@@ -416,17 +497,27 @@ impl AskedWrite<'_> {
             let has = Stored {
                 has_request: stored.is_some(),
                 has_answer: answer.is_some(),
+                has_lost_answer: answer.is_none() && last.answer.is_some(),
             };
-            let decision = effect::decide(
-                &record.last.intention,
-                self.repetition,
-                (&last.last, has),
-                retried_at,
-            );
-            let is_missed = self.run.has_looked()
-                && (self.request.method == "POST" || self.basis != last.last.intention.basis);
-            let doubt = Doubt::of(decision, self.repetition, &last.last, is_missed);
-            keyed.doubts.extend(doubt.map(|doubt| (index, doubt)));
+            keyed.is_redacted |= answer.as_ref().is_some_and(|(_, is_redacted)| *is_redacted);
+            let answer = (self.kept.cloned()).or_else(|| Some(result_of(name, answer?.0, now)));
+            let retried_at = if self.is_requested {
+                Some(now)
+            } else {
+                retried_at
+            };
+            let unrenewed = match self.kept {
+                Some(_) => Decision::Keep,
+                None if self.is_left_to_handler() => Decision::Send(last.last.generation),
+                None => effect::decide(
+                    &record.last.intention,
+                    self.repetition,
+                    (&last.last, has),
+                    retried_at,
+                ),
+            };
+            let decision = self.renewed((index, unrenewed), &last, answer.as_ref(), keyed);
+            self.note_doubts(index, decision, &last, keyed);
             let with_action = |action| {
                 Ok(Some(PlannedStep {
                     action,
@@ -439,12 +530,11 @@ impl AskedWrite<'_> {
                     record = self.record(&stored, last.last.generation);
                     replaced = Some(stored);
                 }
-                (Decision::Keep, _, Some((response, is_redacted))) => {
-                    keyed.is_redacted |= is_redacted;
-                    return with_action(PlannedAction::Keep(result_of(name, response, now)));
+                (Decision::Keep, _, Some(answer)) => {
+                    return with_action(PlannedAction::Keep(answer));
                 }
                 _ => {
-                    if last.last.outcome == Outcome::Unknown {
+                    if !matches!(last.last.outcome, Outcome::Held(_)) {
                         (last.last.outcome, last.is_guarded) = (Outcome::Held(now), true);
                     }
                     writes.extend(object.set(&self.place.record, last.text()));
@@ -454,7 +544,15 @@ impl AskedWrite<'_> {
                     )));
                 }
             }
+            if record.last.intention.request == last.last.intention.request {
+                let is_pending = last.is_change && last.last.outcome != Outcome::Succeeded;
+                change = change.filter(|_| is_pending).map(|change| Change {
+                    counts_if_lost: !last.is_open(),
+                    ..change
+                });
+            }
         }
+        record.is_change = change.is_some();
         if !has_own_key(self.request) {
             keyed.keys.insert(name.clone(), record.key.clone());
         }
@@ -464,7 +562,7 @@ impl AskedWrite<'_> {
             writes.extend(object.set(&self.place.record, record.text()));
             return Ok(None);
         }
-        if replaced.is_none() {
+        if replaced.is_none() && !self.is_left_to_handler() {
             // The headers may hold a credential that expires.
             let request = HttpRequest {
                 headers: Vec::new(),
@@ -482,8 +580,98 @@ impl AskedWrite<'_> {
             place: self.place,
             record,
             before,
+            change,
         });
-        Ok(replaced)
+        Ok(replaced.or_else(|| self.kept.map(|_| step.clone())))
+    }
+
+    /// Returns whether the handler's own key guards the write. Its record then serves only for renewals.
+    fn is_left_to_handler(&self) -> bool {
+        self.repetition != Repetition::Never && has_own_key(self.request)
+    }
+
+    fn endpoint(&self) -> String {
+        let endpoint = renewal::endpoint_of(&self.request.url);
+        self.state_key.seal(&[b"endpoint", endpoint.as_bytes()])
+    }
+
+    /// Renews the write for a person. The mark returns with its record if this attempt cannot send the write.
+    fn mark_requested(&self, object: &mut ObjectEffects) {
+        let key = &self.place.record;
+        if let Some(mut record) = object
+            .entries
+            .get(key)
+            .and_then(|text| WriteRecord::at(key, text))
+        {
+            record.renewal = Some(Renewal::Requested);
+            object.set(key, record.text());
+        }
+    }
+
+    /// Applies the renewal of the last write to a decision.
+    fn renewed(
+        &self,
+        (index, unrenewed): (usize, Decision),
+        last: &WriteRecord,
+        answer: Option<&RequestResult>,
+        keyed: &mut KeyedPlan,
+    ) -> Decision {
+        let Some(renewal) = &last.renewal else {
+            return unrenewed;
+        };
+        let decision = Renewal::overrule(unrenewed, &last.last);
+        let is_uncertain = keyed.renewals.is_uncertain(&self.place.record);
+        let otherwise = match (unrenewed, answer) {
+            _ if decision == unrenewed => return decision,
+            (Decision::Keep, Some(answer)) => Fallback::Answer(Box::new(answer.clone())),
+            (Decision::Send(_), _) if self.is_left_to_handler() => return unrenewed,
+            (Decision::Send(generation), _) => Fallback::Key(
+                (!has_own_key(self.request)).then(|| self.key_of(self.request, generation)),
+            ),
+            // The answer is lost, so only a renewal that is certain lets the write leave.
+            _ if is_uncertain => return unrenewed,
+            _ => Fallback::Key(None),
+        };
+        let explanation = renewal.explanation(
+            &self.request.method,
+            (unrenewed, self.repetition),
+            &last.last,
+        );
+        let condition = if is_uncertain {
+            ", unless that one fails"
+        } else {
+            ""
+        };
+        keyed
+            .repeated
+            .extend(explanation.map(|text| (index, text + condition)));
+        keyed
+            .renewals
+            .depend((&self.step.request.name, &self.place.record), otherwise);
+        decision
+    }
+
+    /// Notes what a decision leaves in doubt.
+    fn note_doubts(
+        &self,
+        index: usize,
+        decision: Decision,
+        last: &WriteRecord,
+        keyed: &mut KeyedPlan,
+    ) {
+        if self.is_left_to_handler() {
+            return;
+        }
+        let is_missed = self.run.has_looked()
+            && (self.request.method == "POST" || self.basis != last.last.intention.basis);
+        let is_replay = decision.is_replay(self.repetition, &last.last);
+        let is_outdated = is_replay && matches!(last.renewal, Some(Renewal::After(_)));
+        let doubt = Doubt::of(decision, self.repetition, &last.last, is_missed);
+        let doubt = doubt.or(is_outdated.then_some(Doubt::Outdated));
+        keyed.doubts.extend(doubt.map(|doubt| (index, doubt)));
+        if is_replay && last.last.outcome == Outcome::Succeeded {
+            keyed.replayed.insert(self.step.request.name.clone());
+        }
     }
 
     /// Moves a record that holds the same request back under another name to the name of this write.
@@ -542,8 +730,12 @@ impl AskedWrite<'_> {
             key: self.key_of(request, generation),
             content: self.content_of(request),
             is_guarded: self.repetition == Repetition::Never,
-            is_reported: false,
+            is_reported: self.is_left_to_handler(),
             answer: None,
+            endpoint: Some(self.endpoint()),
+            is_shared: members_of(self.step, self.run).len() > 1,
+            is_change: false,
+            renewal: None,
         }
     }
 
@@ -582,21 +774,63 @@ impl AskedWrite<'_> {
     }
 }
 
-/// Returns the writes that need a record: those without a key of the handler's, and those that must not be repeated.
-fn tracked_writes<'p>(
-    plan: &'p Plan,
-    run: &Run,
-) -> impl Iterator<Item = (usize, &'p PlannedStep, &'p HttpRequest, Repetition)> {
+/// An HTTP write of a plan.
+struct PlannedWrite<'p> {
+    index: usize,
+    /// The step that sends it.
+    step: Cow<'p, PlannedStep>,
+    request: &'p HttpRequest,
+    repetition: Repetition,
+    /// See [`AskedWrite::kept`].
+    kept: Option<&'p RequestResult>,
+}
+
+/// Returns the HTTP writes of a plan, each after those that it waits for.
+fn writes_of<'p>(plan: &'p Plan, run: &Run) -> Vec<PlannedWrite<'p>> {
+    let is_http = |step: &PlannedStep| matches!(step.request.operation, Operation::Http(_));
+    if !plan.steps.iter().any(is_http) {
+        return Vec::new();
+    }
     // The machine guards a step with `once`, and asks the person itself.
     let is_once = run.is_once(plan);
-    (plan.steps.iter().enumerate()).filter_map(move |(index, step)| {
-        let (request, repetition) = match Repetition::of_http_write(step)? {
-            (request, Repetition::Never) if is_once => (request, Repetition::Announced),
-            write => write,
+    let write = |index: usize| {
+        let planned = plan.steps.get(index)?;
+        let operation = &planned.request.operation;
+        let Operation::Http(request) = operation else {
+            return None;
         };
-        (repetition == Repetition::Never || !has_own_key(request))
-            .then_some((index, step, request, repetition))
-    })
+        let (step, kept) = match &planned.action {
+            PlannedAction::Keep(result)
+                if result.http_response.is_some() && !effect::is_repeatable(operation) =>
+            {
+                (
+                    Cow::Owned(run.with_operation(planned, operation.clone())),
+                    Some(result),
+                )
+            }
+            _ => (Cow::Borrowed(planned), None),
+        };
+        let repetition = match Repetition::of_http_write(&step)?.1 {
+            Repetition::Never if is_once => Repetition::Announced,
+            repetition => repetition,
+        };
+        Some(PlannedWrite {
+            index,
+            step,
+            request,
+            repetition,
+            kept,
+        })
+    };
+    renewal::sequence(plan)
+        .into_iter()
+        .filter_map(write)
+        .collect()
+}
+
+/// Returns the last segment of the key of a [`WriteRecord`].
+pub(super) fn record_name(phase: &str, name: &str) -> String {
+    format!("{}{LAST}", digest_of([phase, name].map(str::as_bytes)))
 }
 
 fn has_own_key(request: &HttpRequest) -> bool {
@@ -604,7 +838,7 @@ fn has_own_key(request: &HttpRequest) -> bool {
 }
 
 /// Returns the objects on whose behalf the host sends a request.
-fn members_of<'r>(step: &PlannedStep, run: &'r Run) -> &'r [RunMember] {
+pub(super) fn members_of<'r>(step: &PlannedStep, run: &'r Run) -> &'r [RunMember] {
     let members = run.members();
     match &step.request.of {
         Some(object) => {

@@ -115,6 +115,7 @@ impl Performer for PreviewRun<'_> {
         let sending = SendContext {
             run: self.run,
             keys: &IdempotencyKeys::new(),
+            renewals: None,
             turns: &crate::effects::slow_servers::Turns::default(),
             findings: &parking_lot::Mutex::default(),
             responses: &self.responses,

@@ -6,7 +6,7 @@ use configurator_core::effect::Findings;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::plan::{Failure, Plan, PlannedAction, PlannedStep};
 use configurator_core::request::{KubernetesVerb, Operation};
-use configurator_core::run::{Chain, Step, host_failure};
+use configurator_core::run::{Chain, RunEnd, Step, host_failure};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
@@ -50,6 +50,7 @@ impl Driver {
         };
         let findings = Mutex::new(Findings {
             is_redacted: keyed.is_redacted,
+            replayed: keyed.replayed.clone(),
             ..Findings::default()
         });
         let interruption = (self.machine.as_ref()).map(|leaf| leaf.interruption.clone());
@@ -160,14 +161,33 @@ impl Driver {
                 );
             }
         }
+        for (index, rest) in &keyed.repeated {
+            if let Some(step) = plan.steps.get(*index) {
+                (context.executor).report_repetition(step, &self.run, &self.redactor, rest);
+            }
+        }
         if !keyed.keys.is_empty() {
             self.mark().await;
         }
         Ok(keyed)
     }
 
+    /// Reports a write that the next run repeats, because the host cannot keep this run.
+    pub(super) fn warn_about_dropped_answers(&self) {
+        let (run, executor) = (&self.run, &self.context.executor);
+        let Some(name) = run.unguarded_write() else {
+            return;
+        };
+        for member in run.members() {
+            let message = format!(
+                "the request {name:?} is sent again, because the host has no memory to keep its answer; check the server for a duplicate, and raise the host's response_memory"
+            );
+            executor.warn_about_object(run, member, &self.redactor, message);
+        }
+    }
+
     /// Ends the records of a run that has succeeded. Reports each object whose earlier write may still arrive.
-    pub(super) async fn end_writes(&mut self) {
+    pub(super) async fn end_writes(&mut self, end: &RunEnd) {
         let (context, run) = (&self.context, &self.run);
         let fences = Permit::fences_of(self.permit.as_deref());
         if run.chain() == Chain::Deletion && run.configurator().capabilities.allows_http() {
@@ -183,7 +203,15 @@ impl Driver {
                     .warn_about_object(run, member, &self.redactor, message);
             }
         }
-        for (member, open) in (context.effects.end_guards(run, &mut self.effects, fences)).await {
+        // An answer may be the only copy of a credential until its member exists.
+        let needs_answers = match (end, &context.sets, run.members()) {
+            (RunEnd::Paused(_), Some(sets), [owner]) => {
+                sets.peek(&owner.uid, |set| set.has_unwritten_entries()) == Some(true)
+            }
+            _ => false,
+        };
+        let ending = (context.effects).end_guards(run, needs_answers, &mut self.effects, fences);
+        for (member, open) in ending.await {
             let message = format!(
                 "the run has succeeded, but {open}; if it arrives late, the server differs until the next run"
             );
@@ -203,6 +231,7 @@ impl Driver {
         let sending = SendContext {
             run: &self.run,
             keys: &keyed.keys,
+            renewals: Some(&keyed.renewals),
             turns,
             findings,
             responses: &self.responses,

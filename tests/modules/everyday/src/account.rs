@@ -1,8 +1,12 @@
 //! Handlers that keep an account on an outside server for each object.
 
+use std::time::Duration;
+
 use configurator_sdk::http::{self, Http};
 use configurator_sdk::kubernetes::CONFIG_MAP;
-use configurator_sdk::{Cluster, HandlerError, Output};
+use configurator_sdk::{
+    Cluster, DesiredEntry, DesiredSet, HandlerError, Output, Readiness, Request,
+};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -27,6 +31,17 @@ struct Spec {
     has_time: bool,
     /// The ConfigMap whose text is the account's setting.
     source: Option<String>,
+    /// True if the handler reads the setting, and writes it only if it differs.
+    skips_equal: bool,
+    reload: Option<Reload>,
+}
+
+/// The way to send the setting, the request that makes the server use it, and a further write.
+#[derive(Deserialize, PartialEq)]
+enum Reload {
+    Sent,
+    Serial,
+    Graph,
 }
 
 #[derive(Default, Deserialize)]
@@ -65,21 +80,57 @@ fn create(account: &Account, cluster: &Cluster) -> Result<(), HandlerError> {
         .has_time
         .then_some(&cluster.input().context.now);
     let url = format!("endpoint://api/users/{}", account.metadata.name);
-    send(cluster, "create", Http::post(url).json(json!({"at": time})))
+    let result = cluster.send("create", Http::post(url).json(json!({"at": time})))?;
+    let response = result.response()?.error_for_status()?;
+    let outcome = match response.status {
+        202 => cluster.fetch("endpoint://api/operations/last")?.body,
+        _ => response.body.clone(),
+    };
+    match outcome == b"failed" {
+        true => Err(HandlerError::retry("the server has not created the user")),
+        false => Ok(()),
+    }
+}
+
+fn configure(account: &Account, cluster: &Cluster, text: &str) -> Result<Output, HandlerError> {
+    let url = |collection: &str| format!("endpoint://api/{collection}/{}", account.metadata.name);
+    let mut writes = Vec::new();
+    if !account.spec.skips_equal || cluster.fetch(url("settings"))?.body != text.as_bytes() {
+        writes.push(("setting", Http::new("PUT", url("settings")).body(text)));
+    }
+    if account.spec.reload.is_some() {
+        writes.push(("reload", Http::post(url("reloads"))));
+        writes.push(("ping", Http::new("PUT", url("pings"))));
+    }
+    let (mut output, mut last) = (Output::new(), None);
+    for (name, write) in writes {
+        match (&account.spec.reload, last.replace(name)) {
+            (None | Some(Reload::Sent), _) => send(cluster, name, write)?,
+            (Some(Reload::Serial), _) => {
+                output = output.serial().request(Request::new(name, write))
+            }
+            (Some(Reload::Graph), None) => {
+                output = output.graph().request(Request::new(name, write))
+            }
+            (Some(Reload::Graph), Some(last)) => {
+                output = output.request(Request::new(name, write).depends_on(last))
+            }
+        }
+    }
+    Ok(output)
 }
 
 pub fn account(account: Account, cluster: &Cluster) -> Result<Output, HandlerError> {
     if !exists(&account, cluster)? {
         create(&account, cluster)?;
     }
-    let Metadata { namespace, name } = &account.metadata;
+    let namespace = &account.metadata.namespace;
     if let Some(source) = &account.spec.source {
         let source: Option<Value> = cluster.get(CONFIG_MAP, (&**namespace, &**source))?;
         let text = source
             .as_ref()
             .and_then(|source| source.pointer("/data/text")?.as_str());
-        let put = Http::new("PUT", format!("endpoint://api/settings/{name}"));
-        send(cluster, "setting", put.body(text.unwrap_or_default()))?;
+        return configure(&account, cluster, text.unwrap_or_default());
     }
     Ok(Output::new())
 }
@@ -87,6 +138,32 @@ pub fn account(account: Account, cluster: &Cluster) -> Result<Output, HandlerErr
 pub fn close(account: Account, cluster: &Cluster) -> Result<Output, HandlerError> {
     let url = format!("endpoint://api/users/{}", account.metadata.name);
     send(cluster, "delete", Http::new("DELETE", url)).map(|()| Output::new())
+}
+
+/// Starts a deletion that takes time, and waits for it.
+pub fn retire(account: Account, cluster: &Cluster) -> Result<Output, HandlerError> {
+    let url = format!("endpoint://api/retirements/{}", account.metadata.name);
+    send(cluster, "retire", Http::post(url))?;
+    Ok(match exists(&account, cluster)? {
+        true => Output::new().again_after(Duration::from_secs(10)),
+        false => Output::new(),
+    })
+}
+
+/// Creates a user by GET. The member that gets the answer waits forever.
+pub fn login(account: Account, cluster: &Cluster) -> Result<Output, HandlerError> {
+    let url = format!("endpoint://api/logins/{}", account.metadata.name);
+    send(cluster, "login", Http::get(url).writes())?;
+    let entry = |name: &str| {
+        DesiredEntry::new(
+            name,
+            json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}}),
+        )
+    };
+    let set = DesiredSet::new()
+        .entry(entry("gate").ready_when(Readiness::Expression("false".into())))
+        .entry(entry("login").depends_on("gate"));
+    Ok(Output::new().desired(set))
 }
 
 /// The first of two phases. It also writes a line with the time to a log.

@@ -6,7 +6,7 @@ use configurator_sdk::{
     Accepts, Cluster, Handler, HandlerError, Input, Output, Trigger, reconciler,
 };
 
-use crate::account::{account, close, listing, look, make, rewrite};
+use crate::account::{account, close, listing, login, look, make, retire, rewrite};
 use crate::app::{app, farewell};
 use crate::site::Site;
 
@@ -22,6 +22,8 @@ configurator_sdk::module! {
         reconciler!(farewell),
         reconciler!(account),
         reconciler!(close),
+        reconciler!(retire),
+        reconciler!(login),
         reconciler!(listing),
         reconciler!(rewrite),
         reconciler!(look),

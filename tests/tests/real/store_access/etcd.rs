@@ -192,3 +192,37 @@ async fn the_store_logs_in_again_after_each_change_of_users_and_passwords() -> R
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn large_values_are_written_and_listed_in_parts() -> Result<()> {
+    let mut member = Member::new("http")?;
+    member.restart("--log-level=error").await?;
+    let store = EtcdConfigStore::new(member.options());
+    // The first page suggests that all values are small.
+    let value = |number| "x".repeat(if number < 50 { 1 } else { 1 << 20 });
+    let entries = Vec::from_iter((0..120).map(|number| (format!("{number:03}"), value(number))));
+    let writes = entries
+        .iter()
+        .cloned()
+        .map(|(key, value)| Write::Put(key, value));
+    store.write(writes.collect(), &[]).await?;
+    assert!(store.scan("").await? == entries);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_full_etcd_is_unavailable_and_a_probe_changes_nothing() -> Result<()> {
+    let mut member = Member::new("http")?;
+    member.restart("--quota-backend-bytes=1000000").await?;
+    let store = EtcdConfigStore::new(member.options());
+    write(&store).await?;
+    let mut client = Client::connect([&member.url], None).await?;
+    let mut revision =
+        async || anyhow::Ok(client.get("a", None).await?.header().unwrap().revision());
+    let before = revision().await?;
+    store.probe().await?;
+    assert_eq!(revision().await?, before);
+    let large = Write::Put("large".into(), "x".repeat(1 << 20));
+    assert!(store.write(vec![large], &[]).await.is_err());
+    until_unavailable(&store, "database space exceeded").await
+}

@@ -188,6 +188,37 @@ fn a_retry_or_resync_after_a_failed_deletion_runs_the_deletion_again() {
 }
 
 #[test]
+fn a_new_module_runs_a_failed_cleanup_again() {
+    for detection in [DeletionDetection::Finalizer, DeletionDetection::Ledger] {
+        let mut configurator = configurator();
+        configurator.deletion.detection = detection;
+        let mut harness = Harness::listed(configurator);
+        if detection == DeletionDetection::Finalizer {
+            observe_deleting(&mut harness, "a-uid");
+        } else {
+            harness.observe("a", 1).succeed("a").gone("a");
+        }
+        let failure = failure(FaultKind::ResourceGeneric);
+        harness
+            .end(
+                "a",
+                Finish::Failed {
+                    failure,
+                    failures: 1,
+                },
+            )
+            .text
+            .clear();
+        let actions = harness.queue.rerun_matching(|_| false, harness.now);
+        assert!(actions.is_empty());
+        let actions = harness.queue.rerun_matching(|_| true, harness.now);
+        harness.record(actions).check(expect![[r#"
+            start Deletion a:Deleted after 0 failures
+        "#]]);
+    }
+}
+
+#[test]
 fn a_retry_repeats_the_cleanup_of_an_object_that_is_gone_unless_it_is_selected_again() {
     for (kind, recovers, wait) in [
         (FaultKind::OutcomeUnknown, true, 600_000),

@@ -181,7 +181,7 @@ fn the_steps_of_a_pipeline_may_read_but_not_send() {
 }
 
 #[test]
-fn a_single_handler_requeues_with_a_delay_except_in_a_deletion() {
+fn a_single_handler_requeues_with_a_delay_and_a_cleanup_waits() {
     let again = |after| {
         straight(
             Vec::new(),
@@ -209,7 +209,24 @@ fn a_single_handler_requeues_with_a_delay_except_in_a_deletion() {
         chain: Chain::Deletion,
         ..start(configurator, &["a"])
     };
-    check_fails(Harness::of(deletion, again(delay)), "cannot be requeued");
+    let (mut run, _) = Run::start(deletion, at(0));
+    for now in [0, 30_000] {
+        let output = HandlerOutput {
+            outcome: Outcome::Again(delay),
+            ..empty_output()
+        };
+        let step = run.on_call(Ok(output), at(now));
+        assert!(
+            matches!(step, Step::Pause(Pause::Unready { after, .. }) if Some(after) == delay),
+            "{step:?}"
+        );
+        assert!(matches!(run.resume(), Step::Call(_)));
+    }
+    assert_eq!(
+        run.on_call(Ok(empty_output()), at(60_000)),
+        Step::Finish(Finish::Succeeded)
+    );
+    assert_eq!((run.failures(), run.requeue_at()), (0, None));
 }
 
 #[test]

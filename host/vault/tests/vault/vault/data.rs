@@ -121,3 +121,14 @@ async fn a_create_with_a_lost_response_is_resolved_from_the_stored_value() -> Re
     assert!(!store.delete("a").await?);
     Ok(())
 }
+
+#[tokio::test]
+async fn a_value_that_is_too_large_fails_its_request() -> Result<()> {
+    let vault = Tenant::on_shared("too-large").await?;
+    let store = vault.store(VaultAuth::token(vault.token(json!({})).await?))?;
+    let value = json!("<".repeat(1_100_000)).to_string();
+    let fault = store.create("a", document(&value)).await.unwrap_err();
+    assert_eq!(fault.kind, FaultKind::ResourceGeneric, "{fault}");
+    assert!(fault.message.contains("store a smaller value"), "{fault}");
+    Ok(())
+}

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use configurator_core::fault::FaultKind;
 use configurator_sinks::secretstore::SecretStore as _;
 use configurator_tests::world::WAIT_TIMEOUT;
-use configurator_vault::VaultAuth;
+use configurator_vault::{VaultAuth, VaultOptions, VaultSecretStore};
 use expect_test::expect;
 use k8s_openapi::api::authentication::v1::TokenRequest;
 use k8s_openapi::api::core::v1::ServiceAccount;
@@ -294,5 +295,75 @@ async fn a_replaced_ca_file_and_token_file_apply_after_a_refusal() -> Result<()>
     vault.file("ca", &std::fs::read_to_string(&vault.info.ca)?)?;
     assert_eq!(store.get("a").await.unwrap_err().status, Some(403));
     vault.file("token", &vault.token(json!({})).await?)?;
+    check_use(&store).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_denial_causes_one_login_so_that_a_new_policy_of_the_role_counts() -> Result<()> {
+    let vault = Tenant::on_shared("new-policy").await?;
+    let (role_id, secret_id) = vault.approle(json!({})).await?;
+    let grants =
+        json!([{"name": "apps", "path": "new-policy-granted/{namespace}", "namespaces": ["*"]}]);
+    let store = VaultSecretStore::new(VaultOptions {
+        grants: serde_json::from_value(grants)?,
+        ..vault.options(VaultAuth::approle(&role_id, &secret_id))
+    })?;
+    let read = async |team: &str| {
+        store
+            .get_granted(&format!("namespaces/{team}/uid/apps/db"))
+            .await
+    };
+    let fields = json!({"json": "{\"a\":1}"});
+    vault
+        .operator
+        .write(
+            "secret/data/new-policy-granted/shop/db",
+            json!({"data": fields}),
+        )
+        .await?;
+    store.get("a").await?;
+    let policy = json!({"policy": r#"path "secret/data/new-policy-granted/shop/*" { capabilities = ["read"] }"#});
+    vault
+        .operator
+        .write("sys/policies/acl/new-policy-granted", policy)
+        .await?;
+    vault
+        .approle(json!({"token_policies": ["new-policy", "new-policy-granted"]}))
+        .await?;
+
+    for secret in futures::future::try_join_all(["shop"; 10].map(&read)).await? {
+        assert_eq!(secret.unwrap().value.to_value(), fields);
+    }
+    let logins = vault.logins(&role_id);
+    assert_eq!(logins.len(), 2);
+    let old = json!({"accessor": logins[0]});
+    assert!(
+        vault
+            .operator
+            .write("auth/token/lookup-accessor", old)
+            .await
+            .is_err()
+    );
+    for _ in 0..20 {
+        assert_eq!(
+            read("bank").await.unwrap_err().kind,
+            FaultKind::ResourcePermission
+        );
+    }
+    assert!(vault.logins(&role_id).len() <= 3);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_login_that_fails_after_a_denial_keeps_the_old_token() -> Result<()> {
+    let vault = Tenant::on_shared("single-use").await?;
+    let (role_id, secret_id) = vault.approle(json!({"secret_id_num_uses": 1})).await?;
+    let grants = json!([{"name": "apps", "path": "denied", "namespaces": ["*"]}]);
+    let store = VaultSecretStore::new(VaultOptions {
+        grants: serde_json::from_value(grants)?,
+        ..vault.options(VaultAuth::approle(&role_id, &secret_id))
+    })?;
+    let denied = store.get_granted("namespaces/shop/uid/apps/db").await;
+    assert_eq!(denied.unwrap_err().kind, FaultKind::ResourcePermission);
     check_use(&store).await
 }

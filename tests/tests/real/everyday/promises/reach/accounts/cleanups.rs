@@ -116,3 +116,44 @@ async fn only_the_end_of_its_namespace_lets_a_missing_secret_skip_a_cleanup() ->
     );
     Ok(())
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_cleanup_waits_without_attempts_or_repetitions_until_its_timeout() -> Result<()> {
+    for by in ["Finalizer", "Ledger"] {
+        let deletion =
+            json!({"deletion": {"by": by, "timeout": "20m", "phases": [{"name": "retire"}]}});
+        let scene = Scene::start(Value::Null, deletion, &[""]).await?;
+        for name in ["ada", "bob"] {
+            scene.site(name, json!({})).await?;
+            pass(5).await;
+            scene.delete(SITE, name).await?;
+        }
+        pass(600).await;
+        let polls = |name: &str| scene.server.keys(&format!("GET users/{name}")).len();
+        ensure!(
+            polls("ada") > 50 && scene.server.keys("POST retirements").len() == 2,
+            "{by}"
+        );
+        let condition = scene.condition("ada").await?;
+        ensure!(
+            by == "Ledger" || condition.starts_with("Reconciling") && condition.contains("waits"),
+            "{condition}"
+        );
+
+        scene.server.state().users.remove("ada");
+        pass(15).await;
+        ensure!(scene.stage.get(SITE, "ada").await?.is_null());
+        pass(700).await;
+        let before = ["ada", "bob"].map(polls);
+        pass(60).await;
+        let has_timed_out = !scene.events("DeletionTimedOut", "bob").await?.is_empty();
+        ensure!(
+            scene.stage.get(SITE, "bob").await?.is_null() && has_timed_out == (by == "Finalizer")
+        );
+        ensure!(
+            polls("ada") == before[0] && (polls("bob") == before[1]) == has_timed_out,
+            "{by}"
+        );
+    }
+    Ok(())
+}

@@ -4,6 +4,7 @@
 //! is declared to ignore keys never gets a duplicate.
 
 mod cleanups;
+mod renewals;
 mod server;
 mod writes;
 
@@ -48,28 +49,30 @@ async fn play(seed: u64) -> Result<()> {
     let mut scene = Scene::start(keys.clone(), json!({}), hosts).await?;
     let sites = ["ada", "bob", "cy"];
     let mut text = 0;
+    // Without lost responses, no Event excuses a difference.
+    let is_definite = dice.one_in(2);
     scene.set_source(text).await?;
     for step in 0..12 {
         let troubles = [
+            Trouble::Rejected,
+            Trouble::FailsLater,
+            Trouble::Large(dice.pick(&[1, 100_000, 2_000_000])),
+            Trouble::Error,
+            Trouble::Down,
             Trouble::Slow(40),
             Trouble::Slow(3),
             Trouble::LostResponse,
             Trouble::LostRequest,
             Trouble::Gateway,
             Trouble::Overloaded,
-            Trouble::Down,
         ];
-        scene
-            .server
-            .state()
-            .troubles
-            .push_back(dice.pick(&troubles));
+        scene.expect(&[dice.pick(&troubles[..if is_definite { 5 } else { troubles.len() }])]);
+        scene.server.state().ping = dice.pick(&[None, Some(Trouble::Error), Some(Trouble::Down)]);
         match dice.below(5) {
             // Each Site arrives in troubled times.
             draw if step < sites.len() || draw == 0 => {
                 let look_up = dice.pick(&["Get", "MarkedPost"]);
-                let spec =
-                    json!({"lookUp": look_up, "hasTime": dice.one_in(2), "source": "source"});
+                let spec = json!({"lookUp": look_up, "hasTime": dice.one_in(2), "source": "source", "reload": "Sent", "skipsEqual": dice.one_in(2)});
                 scene.site(sites[step % sites.len()], spec).await?;
             }
             1 => scene.restart(dice.one_in(2)).await?,
@@ -85,11 +88,23 @@ async fn play(seed: u64) -> Result<()> {
         }
     }
     scene.server.state().troubles.clear();
+    scene.server.state().ping = None;
     pass(300).await;
     // The server is quiet, so a person can safely release what waits.
     scene.retry().await?;
-    pass(120).await;
+    pass(400).await;
     for site in sites {
+        if scene
+            .condition(site)
+            .await?
+            .contains(r#"--resend \"create"#)
+        {
+            scene.resend(site, "create").await?;
+            pass(120).await;
+        }
+        // A write may have started to wait for a person since the last retry.
+        scene.retry().await?;
+        pass(120).await;
         let (users, warnings) = (
             scene.server.users(site),
             scene.events("OutcomeUnknown", site).await?,
@@ -116,6 +131,12 @@ async fn play(seed: u64) -> Result<()> {
         ensure!(
             setting == Some(text.to_string()) || has_warning("setting"),
             "{report}"
+        );
+        let live = scene.server.state().live.get(site).cloned();
+        let is_excused = has_warning("may have taken effect") || has_warning("arrives late");
+        ensure!(
+            live == Some(text.to_string()) || is_excused,
+            "the server runs {live:?}; {report}"
         );
     }
     Ok(())
@@ -234,7 +255,18 @@ impl Scene {
     }
 
     async fn retry(&self) -> Result<()> {
-        let patch = json!({"metadata": {"annotations": {"configurator.dev/retry": self.stage.now().to_string()}}});
+        self.annotate("configurator.dev/retry", self.stage.now().to_string())
+            .await
+    }
+
+    async fn resend(&self, site: &str, request: &str) -> Result<()> {
+        let resend = json!({"object": format!("{NAMESPACE}/{site}"), "request": request, "time": self.stage.now().to_string()});
+        self.annotate("configurator.dev/resend", resend.to_string())
+            .await
+    }
+
+    async fn annotate(&self, name: &str, value: String) -> Result<()> {
+        let patch = json!({"metadata": {"annotations": {name: value}}});
         let api = self.stage.api(CONFIGURATOR).await?;
         api.patch("sites", &PatchParams::default(), &Patch::Merge(patch))
             .await?;

@@ -35,6 +35,12 @@ pub enum Trouble {
     Error,
     /// The connection is refused.
     Down,
+    /// A creation has no effect, and the server says so inside a 200.
+    Rejected,
+    /// The server responds to a creation with 202, and its operation fails.
+    FailsLater,
+    /// It takes effect, and the answer has this many bytes.
+    Large(usize),
 }
 
 #[derive(Default)]
@@ -47,12 +53,18 @@ pub struct State {
     /// The number of creations of each user since its last deletion.
     pub users: BTreeMap<String, usize>,
     pub settings: BTreeMap<String, String>,
+    /// The setting that each user had at its last reload, and those of all reloads.
+    pub live: BTreeMap<String, String>,
+    pub reloads: Vec<String>,
+    /// The trouble of the write that follows a reload. It has no other.
+    pub ping: Option<Trouble>,
+    pub refuses_settings: bool,
     /// The method, the path and the key of each request, with its time.
     pub log: Vec<(String, String, Instant)>,
     /// The number of pages that a client may read in 30 seconds.
     pub quota: Option<usize>,
     pages_read: Vec<Instant>,
-    replies: BTreeMap<String, Shared<BoxFuture<'static, u16>>>,
+    replies: BTreeMap<String, Shared<BoxFuture<'static, (u16, String)>>>,
 }
 
 #[derive(Clone, Default)]
@@ -96,26 +108,38 @@ impl Server {
         )
     }
 
-    /// Starts a write in a task of its own. Returns its status.
+    /// Starts a write in a task of its own. Returns its status and its answer.
     fn start(
         &self,
         [method, collection, name, body]: [String; 4],
         trouble: Option<Trouble>,
-    ) -> BoxFuture<'static, u16> {
+    ) -> BoxFuture<'static, (u16, String)> {
         let server = self.clone();
         let executing = tokio::spawn(async move {
             match trouble {
-                Some(Trouble::Error) => return 500,
+                Some(Trouble::Error) => return (500, String::new()),
+                Some(Trouble::Rejected) if collection == "users" => return (200, "failed".into()),
+                Some(Trouble::FailsLater) if collection == "users" => return (202, String::new()),
                 Some(Trouble::Slow(seconds)) => pass(seconds).await,
                 _ => {}
             }
             let mut state = server.state();
             match (&*method, &*collection) {
-                ("POST", _) => *state.users.entry(name).or_default() += 1,
+                (_, "pings" | "retirements") => {}
+                (_, "reloads") => {
+                    let setting = state.settings.get(&name).cloned().unwrap_or_default();
+                    state.reloads.push(setting.clone());
+                    state.live.insert(name, setting);
+                }
+                ("POST" | "GET", _) => *state.users.entry(name).or_default() += 1,
                 ("DELETE", _) => drop(state.users.remove(&name)),
+                _ if state.refuses_settings => return (400, String::new()),
                 _ => drop(state.settings.insert(name, body)),
             }
-            200
+            match trouble {
+                Some(Trouble::Large(size)) => (200, "x".repeat(size)),
+                _ => (200, "{}".into()),
+            }
         });
         executing.map(Result::unwrap).boxed()
     }
@@ -124,9 +148,11 @@ impl Server {
         let lost = || Err(Fault::new(FaultKind::HttpUnavailable, "no response"));
         let (trouble, reply) = {
             let state = &mut *self.state();
-            let trouble = (request[1] != "lines")
-                .then(|| state.troubles.pop_front().or(state.lasting))
-                .flatten();
+            let trouble = match &*request[1] {
+                "lines" => None,
+                "pings" => state.ping,
+                _ => state.troubles.pop_front().or(state.lasting),
+            };
             if let Some(Trouble::Down | Trouble::LostRequest) = trouble {
                 scope
                     .exchange
@@ -147,7 +173,7 @@ impl Server {
             (_, Some(Trouble::LostResponse)) => lost(),
             (_, Some(Trouble::Gateway)) => Ok(response(504, "<html>", &[])),
             (_, Some(Trouble::Overloaded)) => Ok(response(503, "", &[("retry-after", "3")])),
-            (status, _) => Ok(response(status, "{}", &[])),
+            ((status, body), _) => Ok(response(status, &body, &[])),
         }
     }
 }
@@ -188,7 +214,13 @@ impl Sink for Server {
                     response(200, &(self.users(name) > 0).to_string(), &[])
                 }
                 ("GET", "clients") => response(200, &format!("secret={TOKEN}"), &[]),
-                ("GET", _) => {
+                ("GET", "operations") => response(200, "failed", &[]),
+                ("GET", "settings") => response(
+                    200,
+                    self.state().settings.get(name).map_or("", String::as_str),
+                    &[],
+                ),
+                ("GET", "pages") => {
                     let (collection, page) = name.split_once("?page=").unwrap();
                     self.page(collection, page.parse().unwrap())
                 }
