@@ -126,6 +126,8 @@ pub struct Findings {
     pub lost: BTreeSet<String>,
     /// The names of the HTTP writes that have succeeded, if a [renewal] depends on them.
     pub succeeded: BTreeSet<String>,
+    /// The same for those with a 5xx, which a server may send after the write has taken effect.
+    pub failed: BTreeSet<String>,
     /// The names of the HTTP writes that get the answer of an earlier success.
     pub replayed: BTreeSet<String>,
     /// The names of a cleanup's requests whose credential has vanished with the namespace.

@@ -111,9 +111,13 @@ impl Executor {
             .as_ref()
             .map(|response| response.http_response.as_ref());
         if sending.renewals.is_some_and(Renewals::awaits_successes)
-            && matches!(result, Ok(Some(response)) if response.status < 400)
+            && let Ok(Some(response)) = result
         {
-            sending.findings.lock().succeeded.insert(name.clone());
+            match response.status {
+                ..400 => sending.findings.lock().succeeded.insert(name.clone()),
+                500.. => sending.findings.lock().failed.insert(name.clone()),
+                _ => false,
+            };
         }
         if let Some((_, repetition)) = Repetition::of_http_write(step)
             && effect::is_lost(result, facts.has_left)

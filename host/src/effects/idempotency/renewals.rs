@@ -1,7 +1,7 @@
 //! Stores and applies [renewals](configurator_core::effect::renewal).
 //!
 //! Before a changed write leaves, the host marks the records of the writes that follow it, so that a crash loses no mark. It removes the
-//! marks again if the write fails. A follower in the same plan is prepared as new, and the executor falls back if the change has failed.
+//! marks again if the write certainly had no effect. A follower in the same plan is prepared as new, and the executor falls back if the change has failed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,8 +34,8 @@ struct Mark {
 pub(super) struct Change {
     pub(super) name: String,
     pub(super) endpoint: String,
-    /// True if the request has no earlier attempt without a response, which would have counted already.
-    pub(super) counts_if_lost: bool,
+    /// True if no earlier attempt of the request may have taken effect, which would have counted already.
+    pub(super) counts_if_unsure: bool,
     /// True if an earlier release has stored nothing about such a write, so that it may be no change.
     pub(super) may_be_old: bool,
 }
@@ -147,14 +147,16 @@ impl Renewals {
         }
     }
 
-    /// Returns the uids and the keys of the records whose changes have all failed.
+    /// Returns the uids and the keys of the records whose changes all had no effect.
     pub(super) fn failed_marks<'a>(
         &'a self,
         findings: &'a Findings,
     ) -> impl Iterator<Item = (&'a str, &'a str)> {
         let counts = |change: &Change| {
             findings.succeeded.contains(&change.name)
-                || change.counts_if_lost && findings.lost.contains(&change.name)
+                || change.counts_if_unsure
+                    && (findings.lost.contains(&change.name)
+                        || findings.failed.contains(&change.name))
         };
         let failed = (self.marks.iter()).filter(move |(_, mark)| !mark.changes.iter().any(counts));
         failed.map(|(key, mark)| (mark.uid.as_str(), key.as_str()))

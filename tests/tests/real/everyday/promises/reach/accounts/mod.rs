@@ -129,7 +129,9 @@ async fn play(seed: u64) -> Result<()> {
             "{report}"
         );
         ensure!(
-            setting == Some(text.to_string()) || has_warning("setting"),
+            setting == Some(text.to_string())
+                || has_warning("setting")
+                || has_warning("arrives late"),
             "{report}"
         );
         let live = scene.server.state().live.get(site).cloned();

@@ -4,7 +4,9 @@ use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 
 use super::Scene;
-use super::server::Trouble::{self, Down, Error, FailsLater, Large, LostResponse, Rejected, Slow};
+use super::server::Trouble::{
+    self, Down, Error, FailsLater, Large, LostResponse, Overloaded, Rejected, Slow,
+};
 use crate::everyday::pass;
 
 const RELOAD: &str = "POST reloads/ada";
@@ -31,6 +33,15 @@ impl Scene {
     fn reloads(&self) -> Vec<String> {
         self.server.state().reloads.clone()
     }
+
+    /// Counts the creations of `ada` that the server has taken for new.
+    fn creations(&self) -> usize {
+        let mut keys = self.server.keys(CREATE);
+        if self.server.state().honors_keys {
+            keys.dedup();
+        }
+        keys.len()
+    }
 }
 
 #[tokio::test(start_paused = true)]
@@ -46,12 +57,19 @@ async fn a_reload_follows_each_changed_setting_once() -> Result<()> {
             pass(3).await;
             scene.set_source(2).await?;
             pass(20).await;
+            let before = scene.reloads();
             scene.server.state().ping = None;
             scene.retry().await?;
             pass(70).await;
-            let case = format!("{keys:?} {way} {last:?}: {:?}", scene.reloads());
+            let mut reloads = scene.reloads();
+            let case = format!("{keys:?} {way} {last:?}: {before:?} {reloads:?}");
+            // The change has asked for a further run. After a success, that sends each write again.
+            if (keys, last) == (Some("Ignored"), Some(Down)) {
+                ensure!(before.len() <= 2, "{case}");
+                reloads.dedup();
+            }
             ensure!(
-                scene.is_ready("ada").await? && scene.reloads() == ["1", "2"],
+                scene.is_ready("ada").await? && reloads == ["1", "2"],
                 "{case}"
             );
             let events = scene.events("WriteRepeated", "ada").await?.concat();
@@ -73,7 +91,7 @@ async fn a_reload_follows_each_changed_setting_once() -> Result<()> {
 
 #[tokio::test(start_paused = true)]
 async fn a_renewal_survives_a_crash_after_which_the_handler_skips_the_change() -> Result<()> {
-    for troubles in [[FINE, Down], [LostResponse, Down], [Slow(3), Down]] {
+    for troubles in [FINE, LostResponse, Slow(3), Overloaded].map(|first| [first, Down]) {
         let mut scene = start(Some("Honored"), &[], reloading("Sent")).await?;
         scene.expect(&troubles[..1]);
         scene.server.state().lasting = Some(troubles[1]);
@@ -114,10 +132,12 @@ async fn a_change_that_fails_renews_nothing() -> Result<()> {
             scene.reloads()
         );
         scene.server.state().refuses_settings = false;
-        scene.retry().await?;
+        scene.set_source(3).await?;
+        // A run that waits for a server keeps the responses that it has.
+        scene.restart(true).await?;
         pass(70).await;
         ensure!(
-            scene.reloads() == ["1", "2"],
+            scene.reloads() == ["1", "3"],
             "{keys} {way}: {:?}",
             scene.reloads()
         );
@@ -154,7 +174,8 @@ async fn a_person_overrules_one_stored_answer_once() -> Result<()> {
         ("Honored", Rejected),
         ("Ignored", FailsLater),
     ] {
-        let mut scene = start(Some(keys), &[trouble; 3], json!({})).await?;
+        let mut scene = start(Some(keys), &[trouble], json!({})).await?;
+        scene.server.state().lasting = Some(trouble);
         scene.site("bob", json!({})).await?;
         pass(400).await;
         scene.retry().await?;
@@ -164,12 +185,13 @@ async fn a_person_overrules_one_stored_answer_once() -> Result<()> {
             condition.contains(r#"sites --object shop/ada --resend \"create\""#),
             "{condition}"
         );
-        ensure!(scene.server.state().troubles.len() == 1);
+        ensure!(scene.creations() == 1, "{keys} {trouble:?}");
         scene.resend("ada", "create").await?;
         pass(100).await;
         scene.restart(true).await?;
         pass(100).await;
-        ensure!(scene.server.state().troubles.is_empty() && !scene.is_ready("ada").await?);
+        ensure!(scene.creations() == 2 && !scene.is_ready("ada").await?);
+        scene.server.state().lasting = None;
         scene.expect(&[Down]);
         scene.resend("ada", "send#create").await?;
         pass(20).await;
