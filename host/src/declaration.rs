@@ -19,6 +19,7 @@ pub(crate) mod schedule;
 pub(crate) mod schedule_past;
 pub(crate) mod scope;
 mod size;
+pub(crate) mod source_files;
 mod watch;
 pub(crate) mod webhooks;
 

@@ -57,6 +57,8 @@ pub use self::watching::informers::list_and_watch;
 /// Finds and loads manifest files.
 pub mod manifest_files {
     pub use crate::declaration::manifest_files::*;
+    #[doc(hidden)]
+    pub use crate::declaration::source_files::inline_source_files;
 }
 
 /// The RBAC permissions that a host and its Configurators need.

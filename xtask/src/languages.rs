@@ -175,7 +175,10 @@ fn javascript_tests(workspace: &Path, folder: &Path, tools: &Tools) -> Result<Ve
     let sdk = workspace.join("guest-sdk/javascript");
     if folder == sdk {
         let mut tests = Command::new("node");
-        tests.arg("--test");
+        // A test reads the declarations with the compiler's API, which only the linters' version has.
+        tests
+            .arg("--test")
+            .env("NODE_PATH", install_npm_packages("lint", "tests/lint")?);
         let mut types = Command::new(modules.join(".bin/tsc"));
         types.args(["--noEmit", "--project", "types"]);
         return Ok(vec![tests, types]);

@@ -23,3 +23,4 @@ metadata:
   name: standard
   annotations: {storageclass.kubernetes.io/is-default-class: "true"}
 provisioner: workloads.configurator.dev/volumes
+allowVolumeExpansion: true

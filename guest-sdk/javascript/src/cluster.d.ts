@@ -1,8 +1,7 @@
-import type { DesiredSetOptions } from './desired.js';
 import type { Kind, ServerVersion } from './discovery.js';
 import type { Headers } from './http.js';
 import type { Input, Trigger } from './input.js';
-import type { Resource } from './kubernetes.js';
+import type { PatchType, Resource } from './kubernetes.js';
 import type { Output } from './output.js';
 import type { ExecOptions, ExecOutput, Log, LogOptions } from './pods.js';
 import type { Operation, Request, RequestOptions } from './request.js';
@@ -22,12 +21,18 @@ export class Cluster {
   protected constructor(input: Input, answerTo?: (request: Request) => Result | undefined);
   /** The input of the call, with the parameters and the time. */
   readonly input: Input;
+  /** The time of the run. It is the same in every round. */
+  readonly now: Date;
+  /** The Configurator's `spec.parameters`. */
+  readonly parameters: Untyped;
   /** The reason for the run. */
   readonly trigger: Trigger;
   /** The latest time of `watch.schedule` that the object has lived through, whatever has started the run. */
   readonly lastTick: string | undefined;
   /** The requests of `send` so far, for tests. */
   readonly sent: Request[];
+  /** The requests of `patch` so far, for tests. */
+  readonly patches: Request[];
   /** Returns an object, or `undefined` if it does not exist. */
   get<T = Untyped>(kind: Resource, namespace: string, name: string, options?: Parameters<Resource['get']>[2]): T | undefined;
   /** Returns the objects of a namespace, or of the whole cluster, that match the selectors. */
@@ -55,6 +60,12 @@ export class Cluster {
    * first whether it is needed.
    */
   send<T = Untyped>(name: string, operation: Operation, options?: RequestOptions): Result<T>;
+  /**
+   * Patches the watched object, or one that the function has read. In a merge patch, which is the default, `null` removes a field.
+   *
+   * The host sends the patch when the function has returned. A patch with a list applies only to the version that was read.
+   */
+  patch(object: object, patch: unknown, options?: { patchType?: PatchType }): void;
   /** Runs a command with `send`. Without `name`, the SDK numbers the commands of each Pod, so they must have the same order in every round. */
   exec(namespace: string, pod: string, command: readonly string[], options?: ExecOptions & RequestOptions & { name?: string }): ExecOutput;
   /** Asks for a review with `send`. Without `name`, the SDK numbers the reviews of each kind, as in `exec`. */
@@ -64,9 +75,6 @@ export class Cluster {
 /** Turns a function of an object and a `Cluster` into a handler. The function may return nothing, and may be `async`. */
 export function reconciler<T = Untyped>(run: (object: T, cluster: Cluster) => Output | void): (input: Input<T>) => Output;
 export function reconciler<T = Untyped>(run: (object: T, cluster: Cluster) => Promise<Output | void>): (input: Input<T>) => Promise<Output>;
-
-/** Returns an output whose desired set has these members, by the names of their entries. */
-export function desired(members: Record<string, unknown>, options?: DesiredSetOptions): Output;
 
 /** Returns the read of a member, for `Cluster.readAll`. */
 export function member(entry: string): Operation;

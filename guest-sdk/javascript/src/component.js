@@ -16,7 +16,12 @@ installPromise();
 Error.stackTraceLimit = 32;
 
 /** The reserved handler that declares the module's features to the host. */
-const FEATURES = { name: 'configurator.dev/features', description: 'fresh-random explicit-random triggers last-tick', view: 'none', accepts: 'one' };
+const FEATURES = {
+  name: 'configurator.dev/features',
+  description: 'fresh-random explicit-random triggers last-tick camel-case',
+  view: 'none',
+  accepts: 'one',
+};
 
 /**
  * Returns the exports that the contract requires, for the handlers that `handlers` declared. `placeOf` returns `FILE:LINE` for the

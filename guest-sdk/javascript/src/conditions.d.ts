@@ -21,7 +21,7 @@ export interface WithConditions {
  */
 export function forObject(
   object: WithConditions,
-  now: string,
+  now: string | Date,
   condition: { type: string; status: boolean | undefined; reason: string; message?: string },
 ): Condition;
 

@@ -4,9 +4,15 @@
 //   const database = desiredEntry('database', statefulSet, { dependsOn: ['password'] });
 //   return new Output().desired(desiredSet([password, database]));
 
+import * as a from './checks.js';
+import { check, given } from './checks.js';
+import * as contract from './contract.js';
 import { milliseconds } from './error.js';
 import * as kubernetes from './kubernetes.js';
 import { readiness } from './request.js';
+
+const ENTRY_OPTIONS = a.optionsOf(contract.ENTRY_OPTIONS);
+const SET_OPTIONS = a.optionsOf(contract.SET_OPTIONS);
 
 /**
  * Describes one member of a desired set. The name must be unique among the entries and requests of an output.
@@ -24,7 +30,9 @@ import { readiness } from './request.js';
  * - `ignoredPaths`: fields that the host ignores once the object exists, such as `.spec.replicas`.
  * - `onDelete`: the policy for the member when the owner is deleted. Default: `with-owner`.
  */
-export function desiredEntry(name, content, options = {}) {
+export function desiredEntry(name, content, options) {
+  check('desiredEntry', arguments, { name: a.string, content: a.object, options: ENTRY_OPTIONS });
+  options = given(options);
   return {
     name,
     content: isContent(content) ? content : kubernetes.content(content),
@@ -55,7 +63,9 @@ export function desiredEntry(name, content, options = {}) {
  * - `preTerminate`: requests that the host executes when the owner is being deleted, before it deletes any member. Each request waits for
  *   its dependencies in `dependsOn`.
  */
-export function desiredSet(entries, options = {}) {
+export function desiredSet(entries, options) {
+  check('desiredSet', arguments, { entries: a.listOf(contract.entry), options: SET_OPTIONS });
+  options = given(options);
   const { allowEmpty = false, provision = [], update = [], terminate = [], preTerminate = [] } = options;
   const hasOrders = provision.length > 0 || update.length > 0 || terminate.length > 0;
   return {

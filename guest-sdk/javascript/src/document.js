@@ -1,5 +1,8 @@
 // The JSON documents that a module exchanges with the host.
 
+import * as a from './checks.js';
+import { check } from './checks.js';
+
 /** True if `text` has found a `Json` in the document that it is writing. Undefined while nothing is being written. */
 let foundJson;
 
@@ -9,6 +12,7 @@ let foundJson;
  */
 export class Json {
   constructor(text) {
+    check('Json', arguments, { text: a.is('JSON as a string', (one) => typeof one === 'string' || one instanceof Json) });
     this.text = String(text);
   }
 

@@ -6,6 +6,8 @@ export interface HandlerErrorOptions {
   retryAfter?: number;
   /** In a machine, the host looks up this code in the Configurator's `errorCodes`. */
   code?: string;
+  /** The error that has led to this one. The host does not get it. */
+  cause?: unknown;
 }
 
 /**

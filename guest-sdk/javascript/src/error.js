@@ -1,4 +1,8 @@
+import * as a from './checks.js';
+import { check, given } from './checks.js';
 import { log } from './log.js';
+
+const OPTIONS = a.optionsOf({ fatal: a.boolean, retryAfter: a.duration, code: a.string, cause: a.anything });
 
 /**
  * The error that a handler throws when it cannot produce an output.
@@ -10,8 +14,10 @@ import { log } from './log.js';
  * Anything else that a handler throws counts as a retryable error, with its name and message.
  */
 export class HandlerError extends Error {
-  constructor(message, { fatal = false, retryAfter, code } = {}) {
-    super(message);
+  constructor(message, options) {
+    check('HandlerError', arguments, { message: a.anything, options: OPTIONS });
+    const { fatal = false, retryAfter, code, cause } = given(options);
+    super(message, cause === undefined ? undefined : { cause });
     this.name = 'HandlerError';
     this.fatal = fatal;
     this.retryAfter = retryAfter;

@@ -3,17 +3,36 @@
 /** @import { Untyped } from './cluster.js' */
 /** @import { FakeContent, Request, Trigger } from './index.js' */
 
+import * as a from './checks.js';
+import { check, given } from './checks.js';
 import { Cluster } from './cluster.js';
+import { trigger } from './contract.js';
 import { Json } from './document.js';
 import { HandlerError } from './error.js';
 import { Input } from './input.js';
+import { KIND } from './instances.js';
 import { target } from './read-name.js';
 import { Result } from './result.js';
 import { Script } from './script.js';
 
+const EXEC = a.record(
+  { command: a.strings },
+  { pod: a.string, stdin: a.string, once: a.boolean, exitCode: a.number, stdout: a.bytesOrString, stderr: a.string, lost: a.boolean },
+);
+const CONTENT = a.optionsOf({
+  ...{ objects: a.listOf(a.object), members: a.mapOf(a.object), config: a.mapOf(a.string), secrets: a.mapOf(a.document) },
+  responses: a.mapOf(a.is('a list of a status, a body and headers', (one) => Array.isArray(one) && !a.count(one[0]))),
+  input: a.is('an Input', (one) => one instanceof Input),
+  ...{ trigger, writeOnly: a.boolean, execs: a.listOf(EXEC), logs: a.mapOf(a.string), kinds: a.listOf(a.object) },
+  reviews: a.listOf(a.record({ kind: KIND, status: a.object }, { spec: a.object })),
+  serverVersion: a.string,
+});
+
 export class FakeCluster extends Cluster {
   /** @param {FakeContent} content */
   constructor(content = {}) {
+    check('FakeCluster', arguments, { content: CONTENT });
+    content = given(content);
     const input = /** @type {Input & { withTrigger(trigger: Trigger): Input }} */ (content.input ?? Input.of());
     const script = new Script(content);
     super(content.trigger ? input.withTrigger(content.trigger) : input, (request) => script.answer(request) ?? answer(content, request));

@@ -1,7 +1,22 @@
+import * as a from './checks.js';
+import { check, given } from './checks.js';
 import { text } from './document.js';
 import { failure, HandlerError } from './error.js';
+import { Input } from './input.js';
 import { Output } from './output.js';
 import { andThen } from './promise.js';
+
+const withMetadata = a.record(
+  { run: a.callable },
+  {
+    description: a.string,
+    view: a.oneOf('none', 'check-list', 'object-detail'),
+    accepts: a.oneOf('one', 'batch', 'either'),
+    parametersSchema: a.document,
+    capabilities: a.document,
+  },
+);
+const declaration = (one) => (a.isRecord(one) ? withMetadata(one) : a.callable(one));
 
 /**
  * Declares the handlers of a module, by name. Use the result as the module's default export. Each handler is a function, or an object with
@@ -15,8 +30,8 @@ import { andThen } from './promise.js';
  * - `capabilities`: the maximum capabilities that the handler needs, in the form of the Configurator's `spec.capabilities`. The host
  *   refuses to run the module if a Configurator grants less. If omitted, the handler declares no capabilities.
  */
-export function handlers(declared) {
-  return new Handlers(declared);
+export function handlers(...declared) {
+  return new Handlers(...declared);
 }
 
 /** The handlers of a module. */
@@ -24,10 +39,11 @@ export class Handlers {
   #all = new Map();
 
   constructor(declared) {
+    check('handlers', arguments, { declared: a.mapOf(declaration) });
     for (const [name, one] of Object.entries(declared)) {
-      const declaration = typeof one === 'function' ? { run: one } : one;
-      const { run, description = '', view = 'none', accepts = 'one', parametersSchema, capabilities } = declaration;
-      if (!name || typeof run !== 'function') {
+      const fields = typeof one === 'function' ? { run: one } : given(one);
+      const { run, description = '', view = 'none', accepts = 'one', parametersSchema, capabilities } = fields;
+      if (!name) {
         throw new TypeError(`the handler "${name}" needs a name and a function`);
       }
       const documents = { parametersSchema: optional(parametersSchema), capabilities: optional(capabilities) };
@@ -45,6 +61,7 @@ export class Handlers {
 
   /** Calls the handler with this name, as the host does. Anything that it throws becomes a `HandlerError`. */
   call(name, input) {
+    check('call', arguments, { name: a.string, input: a.is('an Input', (one) => one instanceof Input) });
     const found = this.#all.get(name);
     if (!found) {
       const known = [...this.#all.keys()].join(', ');
@@ -59,9 +76,9 @@ export class Handlers {
       const message = `handler \`${name}\` takes a batch, and got one object: add \`chain.batch\` to the Configurator`;
       throw new HandlerError(message, { fatal: true });
     }
-    const check = (output) =>
+    const asOutput = (output) =>
       output instanceof Output ? output : fail(new TypeError(`handler \`${name}\` returned ${kind(output)}, not an Output`));
-    return andThen(() => run(input), check, fail);
+    return andThen(() => run(input), asOutput, fail);
   }
 }
 

@@ -4,7 +4,7 @@
  * A handler is a plain function. It reads an `Input` and returns an `Output`, which contains requests for the host to execute and arguments
  * for the next phase. It calls no server, reads no clock and keeps no state.
  */
-export { Cluster, desired, member, reconciler } from './cluster.js';
+export { Cluster, member, reconciler } from './cluster.js';
 export * as configstore from './configstore.js';
 export { type Cause, Context, Signal } from './context.js';
 export {
@@ -55,4 +55,5 @@ export { type ErrorKind, HttpResponse, type RequestError, type RequestSink, Resu
 export { Results } from './results.js';
 export * as reviews from './reviews.js';
 export * as secretstore from './secretstore.js';
+export { again, decoded, desired, entry, status } from './shortcuts.js';
 export { State } from './state.js';

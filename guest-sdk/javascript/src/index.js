@@ -1,4 +1,4 @@
-export { Cluster, desired, member, reconciler } from './cluster.js';
+export { Cluster, member, reconciler } from './cluster.js';
 export * as configstore from './configstore.js';
 export { Context, Signal } from './context.js';
 export { desiredEntry, desiredSet } from './desired.js';
@@ -20,4 +20,5 @@ export { HttpResponse, Result } from './result.js';
 export { Results } from './results.js';
 export * as reviews from './reviews.js';
 export * as secretstore from './secretstore.js';
+export { again, decoded, desired, entry, status } from './shortcuts.js';
 export { State } from './state.js';

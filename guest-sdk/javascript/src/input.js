@@ -1,11 +1,27 @@
+import * as a from './checks.js';
+import { check, given } from './checks.js';
+import * as contract from './contract.js';
 import { Context } from './context.js';
 import { Json, text } from './document.js';
 import { HandlerError } from './error.js';
-import { entries, missing, Results } from './results.js';
+import { Output } from './output.js';
+import { entries, missing, RESULTS, Results } from './results.js';
 import { State } from './state.js';
 
 /** The argument in which the host passes the trigger of each object. */
 const TRIGGERS = 'configurator.dev/triggers';
+
+const OUTPUT = a.is('an Output', (one) => one instanceof Output);
+const CAUSE = a.record({}, { signal: a.record({ name: a.string }, { data: a.document }), changed: contract.objectKey });
+const FACTS = a.optionsOf({
+  ...{ object: a.document, objects: a.listOf(a.document), event: a.oneOf('added', 'modified', 'deleted', 'resync') },
+  ...{ trigger: contract.trigger, triggers: a.listOf(contract.trigger), parameters: a.document, results: RESULTS, groups: a.mapOf(RESULTS) },
+  ...{ args: a.mapOf(a.document), argsOf: OUTPUT, outputs: a.mapOf(a.document), planOf: OUTPUT },
+  last: a.is('a State', (one) => one instanceof State),
+  cause: (one) => (a.isRecord(one) ? CAUSE : a.oneOf('entered', 'retry', 'again', 'timer', 'recovered'))(one),
+  ...{ configurator: a.string, phase: a.string, node: a.string, now: a.string, runId: a.string },
+  ...{ entry: a.count, attempt: a.count, seed: a.count },
+});
 
 /** An object of the run. */
 export class WatchedObject {
@@ -112,21 +128,25 @@ export class Input {
    * A request that failed and was dropped has no result, so use `resultOpt` for such requests.
    */
   result(name) {
+    check('result', arguments, { name: a.string });
     return this.results.result(name);
   }
 
   /** Returns the result of the request with this name, or `undefined`. */
   resultOpt(name) {
+    check('resultOpt', arguments, { name: a.string });
     return this.results.resultOpt(name);
   }
 
   /** Returns the results of all requests with this `groupBy`, in the order of the requests. Fails fatally if the group is missing. */
   group(key) {
+    check('group', arguments, { key: a.string });
     return this.results.group(key);
   }
 
   /** Returns the results of all requests with this `groupBy`, or an empty list if no request had it. */
   groupOpt(key) {
+    check('groupOpt', arguments, { key: a.string });
     return this.results.groupOpt(key);
   }
 
@@ -141,6 +161,7 @@ export class Input {
 
   /** Returns the argument that the previous phase passed under this key. Fails fatally if it is missing. */
   arg(key) {
+    check('arg', arguments, { key: a.string });
     const found = this.argJson(key);
     if (!found) {
       throw new HandlerError(missing('the previous phase', 'argument', key, this.#args), { fatal: true });
@@ -150,6 +171,7 @@ export class Input {
 
   /** Returns the argument that the previous phase passed under this key, as text, or `undefined`. */
   argJson(key) {
+    check('argJson', arguments, { key: a.string });
     return find(this.#wire.passThroughArgs, key);
   }
 
@@ -166,6 +188,7 @@ export class Input {
    * request again.
    */
   answer(name) {
+    check('answer', arguments, { name: a.string });
     return this.last?.results.resultOpt(name);
   }
 
@@ -174,6 +197,7 @@ export class Input {
    * `answer` returns `undefined`.
    */
   answers(key) {
+    check('answers', arguments, { key: a.string });
     return this.last?.results.groupOpt(key) ?? [];
   }
 
@@ -193,6 +217,7 @@ export class Input {
    * The path is relative to the flow. Outside a flow, it starts with the phase.
    */
   outputOf(path) {
+    check('outputOf', arguments, { path: a.string });
     const found = this.outputJson(path);
     if (!found) {
       throw new HandlerError(missing('earlier steps', 'output', path, this.#wire.outputs), { fatal: true });
@@ -202,6 +227,7 @@ export class Input {
 
   /** In a machine: returns the output that the step at this path stored, as text, or `undefined`. */
   outputJson(path) {
+    check('outputJson', arguments, { path: a.string });
     return find(this.#wire.outputs, path);
   }
 
@@ -238,19 +264,21 @@ export class Input {
    * the previous phase, which supplies the arguments. `planOf` is an output whose requests and set are the plan. Any other property is a
    * field of `Context`.
    */
-  static of({ object = {}, objects, event = 'modified', results = [], groups = {}, args = {}, argsOf, last, outputs = {}, planOf, trigger, triggers, ...facts } = {}) {
+  static of(facts) {
+    check('Input.of', arguments, { facts: FACTS });
+    const { object = {}, objects, event = 'modified', results = [], groups = {}, args = {}, argsOf, last, outputs = {}, planOf, trigger, triggers, ...context } = given(facts);
     const watched = (one) => ({ object: text(one), event });
-    triggers ??= trigger && (objects ?? [object]).map(() => trigger);
+    const causes = triggers ?? (trigger && (objects ?? [object]).map(() => trigger));
     const planned = planOf?.toWire();
     const documents = (values) => Object.entries(values).map(([key, one]) => [key, text(one)]);
     return new Input({
       resourceObject: objects ? { tag: 'batch', val: objects.map(watched) } : { tag: 'one', val: watched(object) },
       requestResults: entries(results, groups),
-      passThroughArgs: [...documents(triggers ? { ...args, [TRIGGERS]: triggers } : args), ...(argsOf?.toWire().passThroughArgs ?? [])],
+      passThroughArgs: [...documents(causes ? { ...args, [TRIGGERS]: causes } : args), ...(argsOf?.toWire().passThroughArgs ?? [])],
       last: last?.toWire(),
       outputs: documents(outputs),
       plan: planned && { requests: planned.requests, desired: planned.desired },
-      context: Context.wireOf(facts),
+      context: Context.wireOf(context),
     });
   }
 }

@@ -27,6 +27,20 @@ export interface ReadOptions {
   metadataOnly?: boolean;
 }
 
+/** A label selector as Kubernetes objects hold it. */
+export interface LabelSelector {
+  matchLabels?: Record<string, string>;
+  matchExpressions?: { key: string; operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist'; values?: string[] }[];
+}
+
+/** The selectors of a `list`. An empty one selects all objects. */
+export interface Selectors {
+  /** Such as `'team=blue'`, `{ team: 'blue' }` or `{ matchLabels: { team: 'blue' } }`. */
+  labels?: string | Record<string, string> | LabelSelector;
+  /** Such as `'spec.nodeName=a'` or `{ 'spec.nodeName': 'a' }`. */
+  fields?: string | Record<string, string>;
+}
+
 /** Preconditions. The request fails with a conflict unless the stored object matches them. */
 export interface Precondition {
   uid?: string;
@@ -61,7 +75,7 @@ export class Resource {
   /** Reads one object. `cached` allows or forbids a slightly stale answer. The default is `spec.cache.reads`. */
   get(namespace: string, name: string, options?: Subresource & ReadOptions & { cached?: boolean }): Operation;
   /** Reads the objects of a namespace, or of the whole cluster, whose labels and fields match these selectors. */
-  list(namespace?: string, options?: Subresource & ReadOptions & { labels?: string; fields?: string; cached?: boolean }): Operation;
+  list(namespace?: string, options?: Subresource & ReadOptions & Selectors & { cached?: boolean }): Operation;
   /** Patches an object. Uses a merge patch unless you set `patchType`. */
   patch(
     namespace: string,

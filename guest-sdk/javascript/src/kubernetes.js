@@ -4,7 +4,22 @@
 // A namespace and a name identify an object. The namespace is empty for a cluster-scoped object. `subresource` is, for example, `status` or
 // `scale`.
 
+import * as a from './checks.js';
+import { check, given } from './checks.js';
+import * as contract from './contract.js';
 import { text } from './document.js';
+import * as selector from './selectors.js';
+
+const READ = { subresource: a.string, cached: a.boolean, follow: a.strings, metadataOnly: a.boolean };
+const WRITE = { subresource: a.string, uid: a.string, resourceVersion: a.string };
+const GET = a.optionsOf(READ);
+const LIST = a.optionsOf({ labels: selector.labels, fields: selector.fields, ...READ });
+const PATCH = a.optionsOf({ patchType: contract.patchType, ...WRITE });
+const PATCH_BODY = a.is('an object, or a list of operations', (patch) => a.isRecord(patch) || Array.isArray(patch));
+const DELETE = a.optionsOf({ propagation: contract.propagation, ...WRITE });
+const CREATE = a.optionsOf({ mustNotExist: a.boolean, subresource: a.string });
+const REPLACE = a.optionsOf(WRITE);
+const APPLY = a.optionsOf({ force: a.boolean, ...WRITE });
 
 /**
  * A kind of object and its location in the API.
@@ -16,6 +31,7 @@ import { text } from './document.js';
  */
 export class Resource {
   constructor(group, version, plural, kind) {
+    check('Resource', arguments, { group: a.string, version: a.string, plural: a.string, kind: a.string });
     Object.assign(this, { group, version, plural, kind });
     Object.freeze(this);
   }
@@ -27,18 +43,23 @@ export class Resource {
 
   /** Identifies an object, so that `Output.wait` can wait until it changes. */
   key(namespace, name) {
+    check('key', arguments, { namespace: a.namespace, name: a.string });
     const { group, version, plural } = this;
     return { group, version, plural, namespace, name };
   }
 
   /** Reads one object. `cached` allows or forbids a slightly stale answer. The default is `spec.cache.reads`. */
-  get(namespace, name, { cached, subresource, follow, metadataOnly } = {}) {
+  get(namespace, name, options) {
+    check('get', arguments, { namespace: a.namespace, name: a.string, options: GET });
+    const { cached, subresource, follow, metadataOnly } = given(options);
     return this.#operation('get', namespace, name, { cached, subresource, ...readOptions(follow, metadataOnly) });
   }
 
   /** Reads the objects of a namespace, or of the whole cluster, whose labels and fields match these selectors. */
-  list(namespace = '', { labels, fields, cached, subresource, follow, metadataOnly } = {}) {
-    const selectors = { labelSelector: labels, fieldSelector: fields };
+  list(namespace = '', options) {
+    check('list', arguments, { namespace: a.optional(a.namespace), options: LIST });
+    const { labels, fields, cached, subresource, follow, metadataOnly } = given(options);
+    const selectors = { labelSelector: selector.labelText(labels), fieldSelector: selector.fieldText(fields) };
     return this.#operation('list', namespace, '', { ...selectors, cached, subresource, ...readOptions(follow, metadataOnly) });
   }
 
@@ -47,9 +68,11 @@ export class Resource {
    *
    * If you set `uid` or `resourceVersion`, the stored object must match, or the request fails with a conflict.
    */
-  patch(namespace, name, patch, { patchType, subresource, ...condition } = {}) {
-    const options = { resourceBody: text(patch), patchType, subresource };
-    return this.#operation('patch', namespace, name, { ...options, precondition: precondition(condition) });
+  patch(namespace, name, patch, options) {
+    check('patch', arguments, { namespace: a.namespace, name: a.string, patch: PATCH_BODY, options: PATCH });
+    const { patchType, subresource, ...condition } = given(options);
+    const fields = { resourceBody: text(patch), patchType, subresource };
+    return this.#operation('patch', namespace, name, { ...fields, precondition: precondition(condition) });
   }
 
   /**
@@ -57,15 +80,19 @@ export class Resource {
    *
    * If you set `uid` or `resourceVersion`, the stored object must match, or the request fails with a conflict.
    */
-  delete(namespace, name, { propagation, subresource, ...condition } = {}) {
-    const options = { propagationPolicy: propagation, subresource };
-    return this.#operation('delete', namespace, name, { ...options, precondition: precondition(condition) });
+  delete(namespace, name, options) {
+    check('delete', arguments, { namespace: a.namespace, name: a.string, options: DELETE });
+    const { propagation, subresource, ...condition } = given(options);
+    const fields = { propagationPolicy: propagation, subresource };
+    return this.#operation('delete', namespace, name, { ...fields, precondition: precondition(condition) });
   }
 
   /** Creates an object. If it already exists, the request succeeds and returns it. With `mustNotExist`, that is a conflict instead. */
-  create(namespace, name, object, { mustNotExist, subresource } = {}) {
-    const options = { resourceBody: text(object), precheckExist: mustNotExist ? false : undefined, subresource };
-    return this.#operation('create', namespace, name, options);
+  create(namespace, name, object, options) {
+    check('create', arguments, { namespace: a.namespace, name: a.string, object: a.object, options: CREATE });
+    const { mustNotExist, subresource } = given(options);
+    const fields = { resourceBody: text(object), precheckExist: mustNotExist ? false : undefined, subresource };
+    return this.#operation('create', namespace, name, fields);
   }
 
   /**
@@ -73,9 +100,11 @@ export class Resource {
    *
    * If you set `uid` or `resourceVersion`, the stored object must match, or the request fails with a conflict.
    */
-  replace(namespace, name, object, { subresource, ...condition } = {}) {
-    const options = { resourceBody: text(object), subresource };
-    return this.#operation('replace', namespace, name, { ...options, precondition: precondition(condition) });
+  replace(namespace, name, object, options) {
+    check('replace', arguments, { namespace: a.namespace, name: a.string, object: a.object, options: REPLACE });
+    const { subresource, ...condition } = given(options);
+    const fields = { resourceBody: text(object), subresource };
+    return this.#operation('replace', namespace, name, { ...fields, precondition: precondition(condition) });
   }
 
   /**
@@ -84,9 +113,11 @@ export class Resource {
    * A field that another manager owns is a conflict, unless you set `force`. If you set `uid` or `resourceVersion`, a stored object that
    * does not match is also a conflict.
    */
-  apply(namespace, name, object, { force, subresource, ...condition } = {}) {
-    const options = { resourceBody: text(object), force: force || undefined, subresource };
-    return this.#operation('apply', namespace, name, { ...options, precondition: precondition(condition) });
+  apply(namespace, name, object, options) {
+    check('apply', arguments, { namespace: a.namespace, name: a.string, object: a.object, options: APPLY });
+    const { force, subresource, ...condition } = given(options);
+    const fields = { resourceBody: text(object), force: force || undefined, subresource };
+    return this.#operation('apply', namespace, name, { ...fields, precondition: precondition(condition) });
   }
 
   #operation(verb, namespace, name, options) {
@@ -116,6 +147,7 @@ export class Resource {
 
 /** Returns the content for an entry of a desired set: this object, with `apiVersion`, `kind` and `metadata.name`. */
 export function content(object) {
+  check('content', arguments, { object: a.object });
   return { tag: 'kubernetes', val: text(object) };
 }
 

@@ -3,7 +3,11 @@
 // The host adds the Configurator, the phase and the run's id to each line. It drops lines that exceed its limits: 1,000 lines and 64 KiB
 // per call, and 4 KiB per line. Outside a module, lines go to the console's error output.
 
+import * as a from './checks.js';
+import { check } from './checks.js';
 import { wellFormed } from './well-formed.js';
+
+const LEVEL = a.oneOf('trace', 'debug', 'info', 'warn', 'error');
 
 let send = (level, message, fields) => {
   const pairs = fields.map(([name, value]) => ` ${name}=${JSON.stringify(value)}`);
@@ -16,6 +20,7 @@ export function connect(host) {
 }
 
 function line(level, message, fields = {}) {
+  check('log.line', [level], { level: LEVEL });
   send(level, wellFormed(String(message)), wellFormed(Object.entries(fields).map(([name, value]) => [name, String(value)])));
 }
 

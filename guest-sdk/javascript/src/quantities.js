@@ -1,19 +1,29 @@
 // Converts quantities, such as `500m` and `1.5Gi`, to integers and back.
 
+import * as a from './checks.js';
+import { check } from './checks.js';
 import { HandlerError } from './error.js';
 
+const QUANTITY = a.is('a string or a number', (one) => typeof one === 'string' || Number.isFinite(one));
 const SYNTAX = /^([+-]?)(?=\.?\d)(\d{0,99})(?:\.(\d{0,99}))?(?:([numkMGTPE])|([KMGTPE]i)|[eE]([+-]?\d{1,4}))?$/;
 const DECIMAL = ['n', 'u', 'm', '', 'k', 'M', 'G', 'T', 'P', 'E'];
 const BINARY = ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'];
 
 /** @type {typeof import('./quantities.js').value} */
-export const value = (quantity) => scaled(quantity, 0);
+export function value(quantity) {
+  check('quantities.value', arguments, { quantity: QUANTITY });
+  return scaled(quantity, 0);
+}
 
 /** @type {typeof import('./quantities.js').milliValue} */
-export const milliValue = (quantity) => scaled(quantity, 3);
+export function milliValue(quantity) {
+  check('quantities.milliValue', arguments, { quantity: QUANTITY });
+  return scaled(quantity, 3);
+}
 
 /** @type {typeof import('./quantities.js').formatBinary} */
 export function formatBinary(units) {
+  check('quantities.formatBinary', arguments, { units: a.number });
   let suffix = '';
   for (const larger of BINARY.slice(1)) {
     if (units !== 0 && units % 1024 === 0) [units, suffix] = [units / 1024, larger];
@@ -22,7 +32,10 @@ export function formatBinary(units) {
 }
 
 /** @type {typeof import('./quantities.js').formatMilli} */
-export const formatMilli = (thousandths) => (thousandths % 1000 ? `${thousandths}m` : `${thousandths / 1000}`);
+export function formatMilli(thousandths) {
+  check('quantities.formatMilli', arguments, { thousandths: a.number });
+  return thousandths % 1000 ? `${thousandths}m` : `${thousandths / 1000}`;
+}
 
 /** @type {(quantity: string | number, scale: number) => number} */
 function scaled(quantity, scale) {

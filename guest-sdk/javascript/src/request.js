@@ -1,4 +1,9 @@
+import * as a from './checks.js';
+import { check, given } from './checks.js';
+import * as contract from './contract.js';
 import { milliseconds } from './error.js';
+
+const OPTIONS = a.optionsOf(contract.REQUEST_OPTIONS);
 
 /**
  * Creates a request with this name, which also names its result. The name must be unique within the output.
@@ -17,7 +22,9 @@ import { milliseconds } from './error.js';
  *   namespace. A ClusterConfigurator may name the namespaces that a rule of its capabilities lists. Default: the Configurator's own
  *   partition.
  */
-export function request(name, operation, options = {}) {
+export function request(name, operation, options) {
+  check('request', arguments, { name: a.string, operation: contract.operation, options: OPTIONS });
+  options = given(options);
   return {
     requestName: name,
     isDeclarative: options.declarative ?? false,

@@ -38,7 +38,7 @@ export class HttpResponse {
   /** Names are in lower case. */
   readonly headers: [string, string][];
   readonly body: Uint8Array;
-  /** Returns the value of the header with this lower-case name. */
+  /** Returns the value of the header with this name. */
   header(name: string): string | undefined;
   /** Returns the first link of the `Link` headers with this relation, such as `next`. See also `http.follow`. */
   link(relation: string): string | undefined;

@@ -1,3 +1,6 @@
+import * as a from './checks.js';
+import { check, given } from './checks.js';
+import * as contract from './contract.js';
 import { text } from './document.js';
 import { HandlerError } from './error.js';
 import { guardedJson, guardWithheld } from './withheld.js';
@@ -8,13 +11,15 @@ export class HttpResponse {
     Object.assign(this, { status, headers, body });
   }
 
-  /** Returns the value of the header with this lower-case name. */
+  /** Returns the value of the header with this name. */
   header(name) {
-    return this.headers.find(([known]) => known === name)?.[1];
+    check('header', arguments, { name: a.string });
+    return this.headers.find(([known]) => known === name.toLowerCase())?.[1];
   }
 
   /** Returns the first link of the `Link` headers with this relation, such as `next`. See also `http.follow`. */
   link(relation) {
+    check('link', arguments, { relation: a.string });
     const links = this.headers.flatMap(([name, value]) => (name === 'link' ? [value] : [])).join();
     let target;
     for (const part of links.match(/(?:<[^>]*>?|"(?:[^"\\]|\\.)*"?|[^,;])+/g) ?? []) {
@@ -141,7 +146,9 @@ export class Result {
   }
 
   /** Creates a test result for a request that succeeded. */
-  static answered(name, objects = [], { sink = 'kubernetes' } = {}) {
+  static answered(name, objects = [], options) {
+    check('Result.answered', arguments, { name: a.string, objects: a.optional(a.listOf(a.document)), options: a.optionsOf({ sink: SINK }) });
+    const { sink = 'kubernetes' } = given(options);
     return new Result(wireResult(name, sink, { queryObjects: objects.map(text) }));
   }
 
@@ -150,13 +157,16 @@ export class Result {
    * repeats.
    */
   static responded(name, status, body, headers = {}) {
+    check('Result.responded', arguments, { name: a.string, status: a.count, body: BODY, headers: a.optional(contract.headers) });
     const bytes = body instanceof Uint8Array ? body : new TextEncoder().encode(body === undefined ? '' : text(body));
     const httpResponse = { status, headers: Symbol.iterator in headers ? [...headers] : Object.entries(headers), body: bytes };
     return new Result(wireResult(name, 'http', { httpResponse }));
   }
 
   /** Creates a test result for a request that failed and was caught. */
-  static failed(name, kind, message = '', { sink = 'kubernetes', status } = {}) {
+  static failed(name, kind, message = '', options) {
+    check('Result.failed', arguments, { name: a.string, kind: KIND, message: a.optional(a.string), options: FAILED });
+    const { sink = 'kubernetes', status } = given(options);
     return new Result(wireResult(name, sink, { error: { kind, message, retryable: RETRYABLE.has(kind), status } }));
   }
 
@@ -181,6 +191,10 @@ function wireResult(requestName, requestSink, fields) {
   };
 }
 
+const SINK = a.oneOf('kubernetes', 'configstore', 'secretstore', 'http', 'extension');
+const FAILED = a.optionsOf({ sink: SINK, status: a.count });
+const BODY = (body) => (body === undefined || body instanceof Uint8Array ? undefined : a.document(body));
+
 /** The error kinds that the contract defines as retryable. */
 const RETRYABLE = new Set([
   'resource-not-found',
@@ -192,3 +206,6 @@ const RETRYABLE = new Set([
   'http-unavailable',
   'extension-unavailable',
 ]);
+
+const FINAL = ['retry-exceed-limit', 'resource-generic', 'resource-permission', 'unsupported-resource-operation', 'outcome-unknown', 'not-sent'];
+const KIND = a.oneOf(...RETRYABLE, ...FINAL);

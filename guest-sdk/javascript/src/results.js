@@ -1,4 +1,7 @@
+import * as a from './checks.js';
+import { check } from './checks.js';
 import { HandlerError } from './error.js';
+import { RESULT } from './instances.js';
 import { Result } from './result.js';
 
 /** Results by the name of their request, and groups of them by their key, in the order of the requests. */
@@ -13,6 +16,7 @@ export class Results {
 
   /** Returns the result of the request with this name. Fails fatally if it is missing or the name refers to a group. */
   result(name) {
+    check('result', arguments, { name: a.string });
     const { tag, val } = this.#entry(name);
     if (tag === 'one') {
       return new Result(val);
@@ -23,6 +27,7 @@ export class Results {
 
   /** Returns the result of the request with this name, or `undefined` if it is missing or the name refers to a group. */
   resultOpt(name) {
+    check('resultOpt', arguments, { name: a.string });
     const entry = this.#find(name);
     return entry?.tag === 'one' ? new Result(entry.val) : undefined;
   }
@@ -31,6 +36,7 @@ export class Results {
    * Returns the results of all requests with this `groupBy`. Fails fatally if the group is missing or the name refers to a single request.
    */
   group(key) {
+    check('group', arguments, { key: a.string });
     const { tag, val } = this.#entry(key);
     if (tag === 'group') {
       return val.map((one) => new Result(one));
@@ -41,6 +47,7 @@ export class Results {
 
   /** Returns the results of all requests with this `groupBy`, or an empty list if no request had it. */
   groupOpt(key) {
+    check('groupOpt', arguments, { key: a.string });
     const entry = this.#find(key);
     return entry?.tag === 'group' ? entry.val.map((one) => new Result(one)) : [];
   }
@@ -68,6 +75,9 @@ export function missing(producer, kind, key, known) {
   const names = known.map(([name]) => name).join(', ') || `no ${kind}s`;
   return `no ${kind} \`${key}\`: ${producer} left ${names}`;
 }
+
+/** Checks the results of a test. */
+export const RESULTS = a.listOf(RESULT);
 
 /** Converts results and groups to the wire format. */
 export function entries(results, groups) {

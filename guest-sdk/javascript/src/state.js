@@ -1,6 +1,15 @@
+import * as a from './checks.js';
+import { check, given } from './checks.js';
 import { Json, text } from './document.js';
 import { HandlerError } from './error.js';
-import { entries, Results } from './results.js';
+import { entries, RESULTS, Results } from './results.js';
+
+const FACTS = a.optionsOf({
+  data: a.document,
+  error: a.is('a HandlerError', (one) => one instanceof HandlerError),
+  results: RESULTS,
+  groups: a.mapOf(RESULTS),
+});
 
 /** In a machine: the state that the previous entry of the same handler stored. */
 export class State {
@@ -23,7 +32,9 @@ export class State {
   }
 
   /** Creates a test state for a handler that stored these notes, failed with this error, or requested these results. */
-  static of({ data, error, results = [], groups = {} } = {}) {
+  static of(state) {
+    check('State.of', arguments, { state: FACTS });
+    const { data, error, results = [], groups = {} } = given(state);
     return new State({
       startTime: undefined,
       endTime: undefined,

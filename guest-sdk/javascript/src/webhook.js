@@ -3,6 +3,8 @@
 /** @import { Input } from './index.js' */
 /** @typedef {(object: unknown, request: object) => unknown} Review */
 
+import * as a from './checks.js';
+import { check } from './checks.js';
 import { reconciler } from './cluster.js';
 import { log } from './log.js';
 import { Output } from './output.js';
@@ -14,17 +16,20 @@ export class Denied extends Error {}
 
 /** @param {Review} validate */
 export function validator(validate) {
+  check('validator', arguments, { validate: a.callable });
   return reconciler((object, cluster) => admit(object, cluster, validate, {}));
 }
 
 /** @param {Review} setDefaults */
 export function defaulter(setDefaults) {
+  check('defaulter', arguments, { setDefaults: a.callable });
   // `base` has the same rounded numbers as the object, so the host does not count them as changes.
   return reconciler((object, cluster) => admit(object, cluster, setDefaults, { base: JSON.parse(JSON.stringify(object)), object }));
 }
 
 /** @param {(object: unknown, apiVersion: string) => unknown} convert */
 export function converter(convert) {
+  check('converter', arguments, { convert: a.callable });
   return (/** @type {Input} */ input) => {
     const object = input.objectJson.exact;
     return andThen(() => convert(object, input.arg(ARGUMENT).desiredAPIVersion), (result) => allow(result, { object }));
@@ -33,7 +38,7 @@ export function converter(convert) {
 
 /**
  * @param {unknown} object
- * @param {{ input: Input, suspension?: Output }} cluster
+ * @param {{ input: Input, suspension?: Output, patches: unknown[] }} cluster
  * @param {Review} review
  * @param {object} ifAllowed
  */
@@ -41,7 +46,7 @@ function admit(object, cluster, review, ifAllowed) {
   const { input } = cluster;
   /** @type {string[]} */
   const warnings = [];
-  const warn = (/** @type {string} */ message) => void warnings.push(message);
+  const warn = (/** @type {string} */ message) => void warnings.push(String(message));
   /** An earlier host refuses even an empty list. @type {{ causes?: object[] }} */
   const invalid = {};
   const denyField = (/** @type {string} */ field, /** @type {string} */ message) => {
@@ -55,7 +60,10 @@ function admit(object, cluster, review, ifAllowed) {
   };
   const output = andThen(
     () => review(object, { subResource: '', ...input.arg(ARGUMENT), input, cluster, warn, denyField }),
-    (result) => (invalid.causes ? deny({}) : allow(result, { ...ifAllowed, warnings })),
+    (result) => {
+      if (cluster.patches.length > 0) throw new TypeError('a webhook cannot patch an object; a defaulter changes its own in place');
+      return invalid.causes ? deny({}) : allow(result, { ...ifAllowed, warnings });
+    },
     (error) => {
       if (error instanceof Denied) return deny({ denied: error.message });
       if (!invalid.causes) throw error;

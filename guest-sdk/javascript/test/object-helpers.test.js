@@ -48,7 +48,7 @@ test('quantities are exact and round away from zero', () => {
 });
 
 test('malformed and huge quantities are refused', () => {
-  for (const text of ['', '.', 'Gi', '1K', '1GB', '1 Gi', '1\n', '1.2.3', '--1', '1e', '٣', '8Pi', '1e999999999', undefined]) {
+  for (const text of ['', '.', 'Gi', '1K', '1GB', '1 Gi', '1\n', '1.2.3', '--1', '1e', '٣', '8Pi', '1e999999999']) {
     assert.throws(() => quantities.value(text), /malformed or out of range/, text);
   }
 });

@@ -80,12 +80,9 @@ test('a handler that reads is entered again', () => {
   assert.deepEqual([outcome, requests.resourceRequests], [{ tag: 'again', val: undefined }, []]);
 });
 
-test('an Event may start with its type, and another stray argument causes a warning', (context) => {
-  const written = context.mock.method(console, 'error', () => {});
+test('an Event may start with its type, and another stray argument is refused', () => {
   const events = (...words) => new Output().event(...words).toWire().events;
   assert.deepEqual(events('Normal', 'Restarting', 'text'), events('Restarting', 'text'));
   assert.deepEqual(events('Warning', 'Slow', new Error('text')), events('Slow', 'Error: text', { type: 'warning' }));
-  assert.equal(written.mock.callCount(), 0);
-  assert.deepEqual(events('Slow', 'text', 'Warning'), events('Slow', 'text'));
-  assert.match(written.mock.calls[0].arguments[0], /ignores its third argument/);
+  assert.throws(() => events('Slow', 'text', 'Warning'), /event: options must be an object/);
 });

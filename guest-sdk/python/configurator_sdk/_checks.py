@@ -29,6 +29,12 @@ def instance(value: _Value, expected: type, name: str) -> _Value:
     return value
 
 
+def flag(value: bool, name: str) -> bool:
+    """Returns the value of an option that is true or false."""
+    _flag(value, name)
+    return value
+
+
 def texts(values: Iterable[str]) -> list[str]:
     """Returns a list of texts. One text stands for itself, not for its letters."""
     return [values] if isinstance(values, str) and values else list(values)

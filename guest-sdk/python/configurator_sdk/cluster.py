@@ -2,16 +2,40 @@
 
     @reconciler
     def reconcile(app: Object, cluster: Cluster) -> Output:
-        settings = cluster.get(CONFIG_MAP, app.namespace, app.spec["settings"])
+        settings = cluster.get(kubernetes.CONFIG_MAP, app.namespace, app.spec["settings"])
         return desired(web=deployment(app, settings)).status({"ready": is_ready(cluster.member("web"))})
+
+This module also has the names that such a function needs from the rest of the SDK, so one `import` is enough.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
+from datetime import datetime, timedelta
 from functools import wraps
 from typing import Any, overload
 
-from . import _cached_reads, _read_name, discovery, http, pods, reviews, wire
+from . import (
+    _cached_reads,
+    _patches,
+    _read_name,
+    conditions,
+    discovery,
+    http,
+    kubernetes,
+    pods,
+    reviews,
+    wire,
+)
+from ._checks import checked
+from ._options import (
+    OnConflictOption,
+    OnDeleteOption,
+    OnExistingOption,
+    OnImmutableOption,
+    PatchTypeOption,
+    ReadinessOption,
+)
+from ._selectors import Selector
 from ._well_formed import well_formed
 from .configstore import Basic
 from .desired import desired_entry, desired_set
@@ -27,7 +51,23 @@ from .results import HttpResponse, Result
 from .secretstore import Secret
 from .triggers import Trigger
 
-__all__ = ["Cluster", "Object", "desired", "member", "reconciler"]
+__all__ = [
+    "Cluster",
+    "HandlerError",
+    "Object",
+    "Output",
+    "Resource",
+    "again",
+    "conditions",
+    "desired",
+    "entry",
+    "http",
+    "kubernetes",
+    "member",
+    "reconciler",
+    "request",
+    "status",
+]
 
 # Inside `Cluster`, `list` names a method.
 _Requests = list[wire.ResourceRequest]
@@ -52,10 +92,23 @@ class Cluster:
         """The input of the call, with the parameters and the time."""
         self.sent: _Requests = []
         """The requests of `send` so far, for tests."""
+        self.patches: _Requests = []
+        """The requests of `patch` so far, for tests."""
+        self._kinds: _patches.Kinds = {}
         self._uses: dict[str, int] = {}
         self._failure: HandlerError | None = None
         self._suspension: Output | None = None
         self._answers = dict(input.last.results.all()) if input.last else {}
+
+    @property
+    def now(self) -> datetime:
+        """The time of the run, in UTC. It is the same in every round."""
+        return datetime.fromisoformat(self.input.context.now)
+
+    @property
+    def parameters(self) -> Any:
+        """The Configurator's `spec.parameters`."""
+        return self.input.parameters
 
     @property
     def trigger(self) -> Trigger:
@@ -78,20 +131,21 @@ class Cluster:
         metadata_only: bool = False,
     ) -> Object | None:
         """Returns an object, or `None` if it does not exist. `Resource.get` explains the options."""
-        return self._find(kind.get(namespace, name, cached=cached, follow=follow, metadata_only=metadata_only))
+        return self._find(self._noted(kind).get(namespace, name, cached=cached, follow=follow, metadata_only=metadata_only))
 
     def list(
         self,
         kind: Resource,
         namespace: str = "",
         *,
-        labels: str | None = None,
-        fields: str | None = None,
+        labels: Selector | None = None,
+        fields: str | Mapping[str, str] | None = None,
         cached: bool | None = None,
         follow: Sequence[str] | None = None,
         metadata_only: bool = False,
     ) -> list[Object]:
         """Returns the objects of a namespace, or of the whole cluster, that match the selectors."""
+        kind = self._noted(kind)
         operation = kind.list(namespace, labels=labels, fields=fields, cached=cached, follow=follow, metadata_only=metadata_only)
         return [Object(one) for one in self.read(operation).objects]
 
@@ -165,6 +219,16 @@ class Cluster:
         self.sent.append(write)
         return self._answer([replace(write, request_name=f"send#{name}")], are_reads=False)[0]
 
+    def patch(self, object: Mapping[str, Any], patch: Any, *, patch_type: PatchTypeOption | None = None) -> None:
+        """Patches the watched object, or one that the function has read. In a merge patch, which is the default, `None` removes a field.
+
+        The host sends the patch when the function has returned. A patch with a list applies only to the version that was read.
+        """
+        added = _patches.request_for(object, patch, patch_type, self._kinds)
+        if any(earlier.request_name == added.request_name for earlier in self.patches):
+            raise ValueError("the object has a patch already; put both changes into one")
+        self.patches.append(added)
+
     def exec(
         self,
         namespace: str,
@@ -192,8 +256,12 @@ class Cluster:
 
     def review(self, kind: Resource, spec: Any = None, *, namespace: str = "", name: str | None = None, **options: Any) -> reviews.Review:
         """Asks for a review with `send`. Without `name`, the SDK numbers the reviews of each kind, as in `exec`."""
-        name = name or self._numbered(f"review {kind.plural}")
+        name = name or self._numbered(f"review {self._noted(kind).plural}")
         return reviews.Review.of(self.send(name, reviews.review(kind, spec, namespace=namespace), **options))
+
+    def _noted(self, kind: Resource) -> Resource:
+        self._kinds[checked(kind, Resource, "kind").api_version, kind.kind] = kind
+        return kind
 
     def _numbered(self, name: str) -> str:
         count = self._uses[name] = self._uses.get(name, 0) + 1
@@ -244,8 +312,9 @@ def reconciler(name: Function | str = "", /, **metadata: Any) -> Reconciler | Ca
     The handler has the function's name, unless you pass a name. The other arguments are those of `handler`. A test calls the result with
     a plain `dict` and a `testing.FakeCluster`.
     """
-    if not isinstance(name, str):
+    if callable(name):
         return reconciler("", **metadata)(name)
+    checked(name, str, "name")
 
     def register(function: Function) -> Reconciler:
         _cached_reads.is_needed = True
@@ -256,7 +325,9 @@ def reconciler(name: Function | str = "", /, **metadata: Any) -> Reconciler | Ca
             # A function must not pass its test by catching an error that a host would never show it.
             if isinstance(cluster, Cluster) and cluster._failure:
                 raise cluster._failure
-            return Output() if output is None else output
+            output = Output() if output is None else output
+            can_request = isinstance(output, Output) and not isinstance(output.to_wire().outcome, wire.Outcome_Failed)
+            return output.request(*cluster.patches) if can_request and isinstance(cluster, Cluster) else output
 
         @handler(name or function.__name__, **metadata)
         def run(input: Input) -> Output:
@@ -274,9 +345,58 @@ def reconciler(name: Function | str = "", /, **metadata: Any) -> Reconciler | Ca
 
 
 def desired(contents: Mapping[str, Any] | None = None, /, *, allow_empty: bool = False, **named: Any) -> Output:
-    """Returns an output whose desired set has these members, by the names of their entries. For options, use `desired_set`."""
-    entries = (desired_entry(name, content) for name, content in {**(contents or {}), **named}.items())
+    """Returns an output whose desired set has these members, by the names of their entries. For a member with options, use `entry`. For
+    further options of the set, use `desired_set`.
+    """
+    entries = (_named(name, content) for name, content in {**(contents or {}), **named}.items())
     return Output().desired(desired_set(*entries, allow_empty=allow_empty))
+
+
+def _named(name: str, content: Any) -> wire.DesiredEntry:
+    if not isinstance(content, wire.DesiredEntry):
+        return desired_entry(name, content)
+    if content.name not in ("", name):
+        raise ValueError(f"the member {name} is an entry with another name; write entry(content, …), which has none")
+    return replace(content, name=checked(name, str, "the name of a member"))
+
+
+def entry(
+    content: Any,
+    *,
+    depends_on: Iterable[str] = (),
+    ready_when: ReadinessOption | None = None,
+    failed_when: str | None = None,
+    timeout: timedelta | float | None = None,
+    on_existing: OnExistingOption | None = None,
+    on_conflict: OnConflictOption | None = None,
+    on_immutable: OnImmutableOption | None = None,
+    ignored_paths: Iterable[str] = (),
+    on_delete: OnDeleteOption | None = None,
+) -> wire.DesiredEntry:
+    """Gives a member of `desired` options. `desired_entry` explains them."""
+    return desired_entry(
+        "",
+        content,
+        depends_on=depends_on,
+        ready_when=ready_when,
+        failed_when=failed_when,
+        timeout=timeout,
+        on_existing=on_existing,
+        on_conflict=on_conflict,
+        on_immutable=on_immutable,
+        ignored_paths=ignored_paths,
+        on_delete=on_delete,
+    )
+
+
+def status(status: Any) -> Output:
+    """Returns an output that merges this document into the object's status."""
+    return Output().status(status)
+
+
+def again(after: timedelta | float) -> Output:
+    """Returns an output that runs the object again after this delay. A number counts as seconds."""
+    return Output().again(after)
 
 
 def member(entry: str) -> wire.Operation:

@@ -25,7 +25,7 @@ class Handler:
 
     def describe(self) -> wire.ModuleDescription:
         """Describes the module's handlers. A reserved handler declares the module's features."""
-        name, listed = "configurator.dev/features", "fresh-random marks-seeding triggers last-tick"
+        name, listed = "configurator.dev/features", "fresh-random marks-seeding triggers last-tick snake-case"
         features = wire.HandlerDescription(name, listed, wire.View.NONE, wire.Accepts.ONE, None, None)
         return wire.ModuleDescription([*handlers.describe().handlers, features])
 

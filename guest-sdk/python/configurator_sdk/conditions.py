@@ -1,27 +1,37 @@
 """The conditions in the status of an object.
 
-    available = conditions.for_object(app, cluster.input.context.now, "Available", True, "Running")
+    available = conditions.for_object(app, cluster.now, "Available", True, "Running")
     return Output().status({"conditions": [available]})
 """
 
 import re
 from collections.abc import Mapping
+from datetime import datetime
 from typing import Any
 
+from . import document
+from ._checks import checked
 from .objects import Object
 
 __all__ = ["find", "for_object", "is_true"]
 
 
-def for_object(object: Mapping[str, Any], now: str, type: str, status: bool | None, reason: str, message: str = "") -> dict[str, Any]:
+def for_object(
+    object: Mapping[str, Any], now: datetime | str, type: str, status: bool | None, reason: str, message: str = ""
+) -> dict[str, Any]:
     """Returns a condition with the object's generation. The status `None` means `Unknown`.
 
     The time of the transition is `now`, unless the object already has this status.
     """
+    if status not in (True, False, None):
+        raise TypeError("status must be True, False or None")
+    now = checked(document._time(now) if isinstance(now, datetime) else now, str, "now")
     text = {True: "True", False: "False", None: "Unknown"}[status]
     earlier = find(object, type) or {}
     # Typed clients drop fractions of a second, which would count as a change.
     since = (earlier.get("status") == text and earlier.get("lastTransitionTime")) or re.sub(r"\.\d+", "", now)
+    checked(reason, str | None, "reason")
+    checked(message, str | None, "message")
     condition = {"type": type, "status": text, "reason": reason, "message": message, "lastTransitionTime": since}
     if generation := Object(object).metadata.get("generation"):
         condition["observedGeneration"] = generation
@@ -30,6 +40,7 @@ def for_object(object: Mapping[str, Any], now: str, type: str, status: bool | No
 
 def find(object: Mapping[str, Any] | None, type: str) -> dict[str, Any] | None:
     """Returns the object's condition of this type, or `None`."""
+    checked(type, str, "type")
     return next((one for one in Object(object or {}).status.get("conditions") or () if one.get("type") == type), None)
 
 

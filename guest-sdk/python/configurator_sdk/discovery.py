@@ -5,6 +5,7 @@ from dataclasses import dataclass, fields
 from itertools import takewhile
 
 from . import wire
+from ._typed import typed
 from .kubernetes import Resource
 from .results import Result
 
@@ -44,6 +45,7 @@ class Kind:
         return Resource(self.group, self.version, self.plural, self.kind)
 
     @classmethod
+    @typed
     def all_of(cls, result: Result) -> list["Kind"]:
         """Reads the result of `kinds`. Raises like `Result.objects`."""
         names = [field.name for field in fields(cls)]
@@ -61,6 +63,7 @@ class ServerVersion:
     """The full version, such as `v1.34.1`."""
 
     @classmethod
+    @typed
     def of(cls, result: Result) -> "ServerVersion":
         """Reads the result of `server_version`. Raises like `Result.object`."""
         major, minor = (int("".join(takewhile(str.isdecimal, result.object[part])) or 0) for part in ("major", "minor"))

@@ -6,6 +6,7 @@ Python's limit of 4,300 digits for an `int`. Other numbers are floats.
 
 import json
 from collections.abc import Callable
+from datetime import UTC, datetime
 from typing import Any, NoReturn
 
 __all__ = ["Json", "member", "text", "value"]
@@ -22,7 +23,8 @@ class Json(str):
 def text(document: Any) -> str:
     """Serializes the document as JSON text.
 
-    Raises `TypeError` or `ValueError` for values that JSON cannot represent, such as NaN, infinities, bytes and dates.
+    A `datetime` with a time zone becomes a text in UTC. Raises `TypeError` or `ValueError` for values that JSON cannot represent, such as
+    NaN, infinities and bytes.
     """
     if type(document) is Json:
         return str(document)
@@ -50,6 +52,8 @@ def value(document: str) -> Any:
 
 def member(document: str, name: str) -> Any:
     """Returns the member of a JSON object with this name, or `None`, without parsing the rest. The first duplicate wins."""
+    if not isinstance(name, str):
+        raise TypeError(f"name must be str, not {type(name).__name__}")
     try:
         at = 1 if document[0] == "{" else 0
         while at:
@@ -93,8 +97,16 @@ def _refuse(constant: str) -> NoReturn:
     raise ValueError(f"{constant} is not valid JSON")
 
 
+def _time(value: object) -> str:
+    if not isinstance(value, datetime):
+        raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
+    if value.utcoffset() is None:
+        raise TypeError("a datetime needs a time zone; start from `cluster.now`")
+    return value.astimezone(UTC).isoformat().replace("+00:00", "Z")
+
+
 _SIMPLE = frozenset({str, int, float, bool, type(None)})
-_encode = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
-_encode_ascii = json.JSONEncoder(allow_nan=False, separators=(",", ":")).encode
+_encode = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_time).encode
+_encode_ascii = json.JSONEncoder(allow_nan=False, separators=(",", ":"), default=_time).encode
 _decoder = json.JSONDecoder(parse_constant=_refuse)
 _decode, _decode_raw = _decoder.decode, _decoder.raw_decode

@@ -3,7 +3,7 @@
 from datetime import timedelta
 
 from . import wire
-from ._checks import checked
+from ._checks import checked, flag
 
 __all__ = ["HandlerError"]
 
@@ -28,7 +28,7 @@ class HandlerError(Exception):
     ) -> None:
         super().__init__(message)
         self.message = str(message)
-        self.fatal = fatal
+        self.fatal = flag(fatal, "fatal")
         self.retry_after = _duration(retry_after)
         self.code = None if code is None else checked(code, str, "code")
 

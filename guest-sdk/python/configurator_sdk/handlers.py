@@ -8,6 +8,7 @@ from typing import Any, NamedTuple, TypeVar
 
 from . import document, log, wire
 from ._checks import checked
+from ._options import AcceptsOption, ViewOption, constant
 from .errors import HandlerError
 from .inputs import Input
 from .outputs import Output
@@ -37,8 +38,8 @@ def handler(
     name: str,
     *,
     description: str = "",
-    view: View = View.NONE,
-    accepts: Accepts = Accepts.ONE,
+    view: ViewOption = View.NONE,
+    accepts: AcceptsOption = Accepts.ONE,
     parameters_schema: Any = None,
     capabilities: Any = None,
 ) -> Callable[[Decorated], Decorated]:
@@ -61,7 +62,8 @@ def handler(
             raise ValueError(f"two handlers have the name {name!r}")
         schema = None if parameters_schema is None else document.text(parameters_schema)
         limits = None if capabilities is None else document.text(capabilities)
-        described = checked(wire.HandlerDescription(name, description, view, accepts, schema, limits))
+        shown, accepted = constant("view", view, View), constant("accepts", accepts, Accepts)
+        described = checked(wire.HandlerDescription(name, description, shown, accepted, schema, limits))
         _HANDLERS[name] = _Handler(run, described)
         return run
 
@@ -97,7 +99,13 @@ def call(name: str, input: Input) -> Output:
         if isinstance(error, ModuleNotFoundError):
             error.add_note("Import it at the top of your file, so that the build includes it.")
         log.error(_traceback())
-        raise _Uncaught(f"{type(error).__name__}: {error}") from error
+        raise _Uncaught(f"{type(error).__name__}: {_summary(error)}") from error
+
+
+def _summary(error: Exception) -> str:
+    """Returns the text of an exception. The position of PyYAML's would be in a later line, which a status omits."""
+    mark = getattr(error, "problem_mark", None)
+    return f"{getattr(error, 'problem', '')} at line {mark.line + 1}, column {mark.column + 1} of the YAML" if mark else str(error)
 
 
 class _Uncaught(HandlerError):

@@ -7,6 +7,8 @@ refuses non-public addresses unless its operator lists the name.
 from collections.abc import Iterable, Mapping
 
 from . import wire
+from ._checks import flag
+from ._typed import typed
 from ._well_formed import well_formed
 
 __all__ = ["Headers", "follow", "get", "post", "send"]
@@ -32,6 +34,7 @@ def send(
     Set `repeatable` for a request that only reads, such as a query by POST. It gets no key, and a retry sends it again. Set `writes` for
     a GET that changes something. The host then guards it like a POST.
     """
+    repeatable, writes = flag(repeatable, "repeatable"), flag(writes, "writes")
     sent = well_formed(body).encode() if isinstance(body, str) else body
     pairs = headers.items() if isinstance(headers, Mapping) else headers or ()
     mark = [("configurator-repeatable", "false" if writes else "true")] if repeatable or writes else []
@@ -48,6 +51,7 @@ def post(url: str, *, headers: Headers | None = None, body: bytes | str | None =
     return send("POST", url, headers=headers, body=body, repeatable=repeatable)
 
 
+@typed
 def follow(endpoint: str, link: str) -> str:
     """Returns the URL that requests a link through a named endpoint.
 

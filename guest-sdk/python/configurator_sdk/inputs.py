@@ -5,6 +5,7 @@ from typing import Any
 
 from . import document, wire
 from ._lazy import cached_property
+from ._typed import typed
 from .context import Context
 from .document import Json
 from .errors import HandlerError
@@ -152,6 +153,7 @@ class Input:
             raise HandlerError(missing("the previous phase", "argument", key, known), fatal=True)
         return document.value(found)
 
+    @typed
     def arg_json(self, key: str) -> Json | None:
         """Returns the argument that the previous phase passed under this key, as text, or `None`."""
         return _find(self._wire.pass_through_args, key)
@@ -161,6 +163,7 @@ class Input:
         """In a machine: the state that the previous entry of this handler stored, if there was one."""
         return None if self._wire.last is None else State(self._wire.last)
 
+    @typed
     def answer(self, name: str) -> Result | None:
         """In a machine: returns the result of the request with this name from the previous entry.
 
@@ -169,6 +172,7 @@ class Input:
         """
         return None if self.last is None else self.last.results.result_opt(name)
 
+    @typed
     def answers(self, key: str) -> list[Result]:
         """In a machine: returns the results of all requests with this `group_by` from the previous entry. The list is empty in the cases in
         which `answer` returns `None`.
@@ -196,6 +200,7 @@ class Input:
             raise HandlerError(missing("earlier steps", "output", path, known), fatal=True)
         return document.value(found)
 
+    @typed
     def output_json(self, path: str) -> Json | None:
         """In a machine: returns the output that the step at this path stored, as text, or `None`."""
         return _find(self._wire.outputs, path)
@@ -211,6 +216,7 @@ class Input:
         return self._wire.plan
 
     @classmethod
+    @typed
     def of(
         cls,
         *objects: Any,

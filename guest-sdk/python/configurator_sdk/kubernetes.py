@@ -5,11 +5,13 @@ A namespace and a name identify an object. The namespace is empty for a cluster-
 `scale`.
 """
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from . import document, wire
-from ._options import constant
+from ._checks import checked, flag, texts
+from ._options import PatchTypeOption, PropagationOption, constant
+from ._selectors import Selector, field_text, label_text
 from .wire import KubernetesVerb, ObjectKey, PatchType, PropagationPolicy
 
 __all__ = ["ObjectKey", "PatchType", "PropagationPolicy", "Resource", "content"]
@@ -62,14 +64,19 @@ class Resource:
         self,
         namespace: str = "",
         *,
-        labels: str | None = None,
-        fields: str | None = None,
+        labels: Selector | None = None,
+        fields: str | Mapping[str, str] | None = None,
         subresource: str | None = None,
         cached: bool | None = None,
         follow: Sequence[str] | None = None,
         metadata_only: bool = False,
     ) -> wire.Operation:
-        """Reads the objects of a namespace, or of the whole cluster, whose labels and fields match these selectors."""
+        """Reads the objects of a namespace, or of the whole cluster, whose labels and fields match these selectors.
+
+        A selector is a text such as `"team=blue"`, or a `dict` such as `{"team": "blue"}`. `labels` also takes `matchLabels` and
+        `matchExpressions`. An empty selector selects all objects.
+        """
+        labels, fields = label_text(labels), field_text(fields)
         options = _read_options(follow, metadata_only)
         return self._operation(KubernetesVerb.LIST, namespace, "", subresource, labels=labels, fields=fields, cached=cached, **options)
 
@@ -79,7 +86,7 @@ class Resource:
         name: str,
         patch: Any,
         *,
-        patch_type: PatchType | None = None,
+        patch_type: PatchTypeOption | None = None,
         subresource: str | None = None,
         uid: str | None = None,
         resource_version: str | None = None,
@@ -97,7 +104,7 @@ class Resource:
         namespace: str,
         name: str,
         *,
-        propagation: PropagationPolicy | None = None,
+        propagation: PropagationOption | None = None,
         subresource: str | None = None,
         uid: str | None = None,
         resource_version: str | None = None,
@@ -171,8 +178,8 @@ class Resource:
         body: str | None = None,
         labels: str | None = None,
         fields: str | None = None,
-        patch_type: PatchType | None = None,
-        propagation: PropagationPolicy | None = None,
+        patch_type: PatchTypeOption | None = None,
+        propagation: PropagationOption | None = None,
         must_not_exist: bool = False,
         force: bool = False,
         cached: bool | None = None,
@@ -190,11 +197,11 @@ class Resource:
             fields,
             labels,
             body,
-            patch_type and constant("patch_type", patch_type, "PatchType.MERGE"),
-            False if must_not_exist else None,
-            force or None,
+            constant("patch_type", patch_type, PatchType),
+            False if flag(must_not_exist, "must_not_exist") else None,
+            flag(force, "force") or None,
             cached,
-            propagation and constant("propagation", propagation, "PropagationPolicy.FOREGROUND"),
+            constant("propagation", propagation, PropagationPolicy),
             None if uid is None and resource_version is None else wire.Precondition(uid, resource_version),
         )
         return wire.Operation_Kubernetes(request)
@@ -202,14 +209,16 @@ class Resource:
 
 def _read_options(follow: Sequence[str] | None, metadata_only: bool) -> dict[str, Any]:
     """Encodes the options that the contract has no fields for. The body holds them, and a precondition marks the body."""
-    options: dict[str, Any] = {} if follow is None else {"follow": follow}
-    if metadata_only:
+    options: dict[str, Any] = {} if follow is None else {"follow": checked(texts(follow), list[str], "follow")}
+    if flag(metadata_only, "metadata_only"):
         options["metadataOnly"] = True
     return {"body": document.text(options), "uid": "configurator.dev/read-options"} if options else {}
 
 
 def content(object: Any) -> wire.Content:
     """Returns the content for an entry of a desired set: this object, with `apiVersion`, `kind` and `metadata.name`."""
+    if not isinstance(object, (dict, document.Json)):
+        raise TypeError(f"the content of a member must be a dict, not {type(object).__name__}")
     return wire.Content_Kubernetes(document.text(object))
 
 

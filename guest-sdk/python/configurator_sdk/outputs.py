@@ -6,7 +6,8 @@ from typing import Any
 
 from . import document, wire
 from ._checks import checked, instance, texts
-from ._options import constant
+from ._options import BatchErrorOption, EventTypeOption, constant
+from ._typed import typed
 from .errors import HandlerError, milliseconds
 from .wire import BatchErrorStrategy, EventType, ExecuteStrategy, ObjectKey, ObjectRef
 
@@ -61,10 +62,10 @@ class Output:
         self._wire.requests.execute_strategy = ExecuteStrategy.GRAPH
         return self
 
-    def batch_error_strategy(self, strategy: BatchErrorStrategy) -> "Output":
+    def batch_error_strategy(self, strategy: BatchErrorOption) -> "Output":
         """Sets how the host handles failed requests that have a `group_by` and no `on_error`. Default: the failures are caught."""
         self._wire.requests.batch_error_strategy = checked(
-            constant("strategy", strategy, "BatchErrorStrategy.CATCH_ERROR"), BatchErrorStrategy | None, "strategy"
+            constant("strategy", strategy, BatchErrorStrategy), BatchErrorStrategy | None, "strategy"
         )
         return self
 
@@ -83,13 +84,13 @@ class Output:
         reason: str,
         message: str,
         *,
-        type: EventType = EventType.NORMAL,
+        type: EventTypeOption = EventType.NORMAL,
         of: ObjectRef | None = None,
     ) -> "Output":
         """Adds a Kubernetes Event about the object. The host publishes it once the requests of this phase have succeeded. In a batch, `of`
         names the object.
         """
-        self._wire.events.append(checked(wire.Event(of, constant("type", type, "EventType.WARNING"), reason, message)))
+        self._wire.events.append(checked(wire.Event(of, constant("type", type, EventType), reason, message)))
         return self
 
     def data(self, data: Any) -> "Output":
@@ -128,6 +129,7 @@ class Output:
         self._wire.outcome = wire.Outcome_Wait(checked(wire.Wake(milliseconds(after), texts(signals), list(objects))))
         return self
 
+    @typed
     def failed(self, error: HandlerError) -> "Output":
         """Fails like raising the error, but keeps statuses, events, data and progress. Requests and reads are dropped, because the contract
         allows none in a failed output.

@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from typing import Any
 
+from ._typed import typed
 from .errors import HandlerError
 from .objects import Object
 
@@ -23,6 +24,7 @@ def reference(owner: Mapping[str, Any]) -> dict[str, Any]:
     return {path.removeprefix("metadata."): value for path, value in fields.items()} | {"controller": True}
 
 
+@typed
 def is_owned_by(object: Mapping[str, Any] | None, owner: Mapping[str, Any]) -> bool:
     """Returns whether an owner reference of the object has the uid of `owner`."""
     return any(one.get("uid") == Object(owner).uid for one in Object(object or {}).metadata.get("ownerReferences") or ())

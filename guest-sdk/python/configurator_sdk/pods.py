@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from . import document, wire
+from ._typed import typed
 from .errors import HandlerError
 from .extension import Extension
 from .kubernetes import POD
@@ -16,6 +17,7 @@ __all__ = ["ExecOutput", "Log", "exec", "logs"]
 _EXEC = "configurator.dev/exec"
 
 
+@typed
 def exec(
     namespace: str,
     pod: str,
@@ -71,6 +73,7 @@ class ExecOutput:
     """True if the limit has cut a stream."""
 
     @classmethod
+    @typed
     def of(cls, result: Result) -> "ExecOutput":
         """Reads the result of `exec`. Raises like `Result.object`."""
         found = result.object
@@ -78,6 +81,7 @@ class ExecOutput:
         return cls(found["exitCode"], stdout.decode(errors="replace"), stdout, found["stderr"], found["truncated"])
 
 
+@typed
 def logs(
     namespace: str,
     pod: str,
@@ -105,6 +109,7 @@ class Log:
     """True if the limit has cut the log."""
 
     @classmethod
+    @typed
     def of(cls, result: Result) -> "Log":
         """Reads the result of `logs`. Raises like `Result.object`."""
         return cls(result.object["log"], result.object["truncated"])

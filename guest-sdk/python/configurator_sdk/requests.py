@@ -5,7 +5,7 @@ from datetime import timedelta
 
 from . import wire
 from ._checks import checked, texts
-from ._options import constant
+from ._options import OnErrorOption, ReadinessOption, constant, readiness
 from .errors import milliseconds
 from .wire import ObjectRef, OnError
 
@@ -40,9 +40,9 @@ def request(
     group_by: str | None = None,
     bootstrap_dep: bool = False,
     of: ObjectRef | None = None,
-    on_error: OnError | None = None,
+    on_error: OnErrorOption | None = None,
     depends_on: Iterable[str] = (),
-    ready_when: wire.Readiness | None = None,
+    ready_when: ReadinessOption | None = None,
     once: bool = False,
     timeout: timedelta | float | None = None,
     partition: str | None = None,
@@ -69,9 +69,9 @@ def request(
         group_by,
         bootstrap_dep,
         of,
-        constant("on_error", on_error, "OnError.CATCH_ERROR"),
+        constant("on_error", on_error, OnError),
         texts(depends_on),
-        constant("ready_when", ready_when, "Readiness.HEALTHY"),
+        readiness(ready_when),
         once,
         milliseconds(timeout),
         partition,

@@ -5,7 +5,9 @@ from collections.abc import Iterable
 from typing import Any
 
 from . import _withheld, document, wire
+from ._checks import checked
 from ._lazy import cached_property
+from ._typed import typed
 from .document import Json
 from .errors import HandlerError
 from .wire import ErrorKind, RequestError, RequestSink
@@ -24,10 +26,12 @@ class HttpResponse:
         self.body: bytes = response.body
         """The body."""
 
+    @typed
     def header(self, name: str) -> str | None:
-        """Returns the value of the header with this lower-case name."""
-        return next((value for known, value in self.headers if known == name), None)
+        """Returns the value of the header with this name."""
+        return next((value for known, value in self.headers if known == name.lower()), None)
 
+    @typed
     def link(self, relation: str) -> str | None:
         """Returns the first link of the `Link` headers with this relation, such as `next`. See also `http.follow`."""
         links, target = ",".join(value for name, value in self.headers if name == "link"), None
@@ -137,11 +141,13 @@ class Result:
         return HttpResponse(response)
 
     @classmethod
+    @typed
     def answered(cls, name: str, *objects: Any, sink: RequestSink = RequestSink.KUBERNETES) -> "Result":
         """Creates a test result for a request that succeeded."""
         return cls(_result(name, sink, [document.text(one) for one in objects]))
 
     @classmethod
+    @typed
     def responded(cls, name: str, status: int, body: Any = None, headers: Iterable[tuple[str, str]] = ()) -> "Result":
         """Creates a test result for an HTTP request. A body that is not `bytes` is written as JSON."""
         if not isinstance(body, bytes):
@@ -151,6 +157,7 @@ class Result:
         return cls(result)
 
     @classmethod
+    @typed
     def failed(
         cls,
         name: str,
@@ -213,6 +220,7 @@ class Results:
         ]
 
     def _find(self, key: str) -> wire.ResultEntry | None:
+        checked(key, str, "the name")
         return next((entry for known, entry in self._entries if known == key), None)
 
     def _entry(self, key: str) -> wire.ResultEntry:

@@ -4,12 +4,14 @@ from dataclasses import dataclass
 from typing import Any
 
 from . import wire
+from ._typed import typed
 from .kubernetes import Resource
 from .results import Result
 
 __all__ = ["Review", "review"]
 
 
+@typed
 def review(kind: Resource, spec: Any = None, *, namespace: str = "") -> wire.Operation:
     """Creates a review, such as a `TOKEN_REVIEW`. Only a `LOCAL_SUBJECT_ACCESS_REVIEW` has a namespace."""
     return kind.create(namespace, "", {} if spec is None else {"spec": spec})
@@ -27,6 +29,7 @@ class Review:
     """The whole status, with fields such as `reason` and `user`."""
 
     @classmethod
+    @typed
     def of(cls, result: Result) -> "Review":
         """Reads the result of `review`. Raises like `Result.object`."""
         status = result.object["status"]

@@ -5,6 +5,7 @@ from typing import Any
 
 from . import document, wire
 from ._lazy import cached_property
+from ._typed import typed
 from .document import Json
 from .errors import HandlerError
 from .results import Result, Results, entries
@@ -40,6 +41,7 @@ class State:
         return None if self.data_json is None else document.value(self.data_json)
 
     @classmethod
+    @typed
     def of(
         cls,
         *results: Result,

@@ -6,6 +6,7 @@ from typing import Any
 
 from . import _read_name, document, wire
 from ._script import FakeExec, FakeReview, Script, SentCommand
+from ._typed import typed
 from .cluster import Cluster
 from .discovery import Kind
 from .errors import HandlerError
@@ -32,6 +33,7 @@ class FakeCluster(Cluster):
     - `kinds`, `server_version`: the served kinds, and a version such as `v1.34.1`.
     """
 
+    @typed
     def __init__(
         self,
         objects: Iterable[Mapping[str, Any]] = (),

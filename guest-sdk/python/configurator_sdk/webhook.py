@@ -1,5 +1,9 @@
-"""Decorators that register functions as handlers for `spec.webhooks`. The functions are unchanged, so tests can call them."""
+"""Decorators that register functions as handlers for `spec.webhooks`. The functions are unchanged, so tests can call them.
 
+A function gets its object as an `Object`.
+"""
+
+import sys
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
@@ -8,6 +12,7 @@ from . import log
 from .cluster import Cluster
 from .handlers import _check_name, _traceback, handler
 from .inputs import Input
+from .objects import Object, _Editable
 from .outputs import Output
 
 __all__ = ["Denied", "Request", "converter", "defaulter", "validator"]
@@ -26,7 +31,7 @@ class Request:
     operation: str = "CREATE"
     """`CREATE`, `UPDATE` or `DELETE`."""
     old_object: Any = None
-    """The stored object, or `None` for a creation."""
+    """The stored `Object`, or `None` for a creation."""
     user_info: dict[str, Any] = field(default_factory=dict)
     """The client's `username` and `groups`."""
     dry_run: bool = False
@@ -46,7 +51,7 @@ class Request:
 
     def warn(self, message: str) -> None:
         """Adds a warning for the client."""
-        self.warnings.append(message)
+        self.warnings.append(str(message))
 
 
 Review = Callable[[Any, Request], None]
@@ -66,12 +71,14 @@ def defaulter(name: str) -> Callable[[Review], Review]:
 def converter(name: str) -> Callable[[Convert], Convert]:
     """Registers a function that converts an object in place to the version in its second argument. The host then sets `apiVersion`."""
     _check_name(name)
+    _teach_yaml()
 
     def register(convert: Convert) -> Convert:
         @handler(name)
         def run(input: Input) -> Output:
-            _call(convert, input.object, input.arg(_ARGUMENT)["desiredAPIVersion"])
-            return Output().output({"object": input.object})
+            converted = _Editable(input.object)
+            _call(convert, converted, input.arg(_ARGUMENT)["desiredAPIVersion"])
+            return Output().output({"object": converted._edited()})
 
         return convert
 
@@ -80,18 +87,24 @@ def converter(name: str) -> Callable[[Convert], Convert]:
 
 def _admission(name: str, *, is_mutating: bool) -> Callable[[Review], Review]:
     _check_name(name)
+    _teach_yaml()
 
     def register(review: Review) -> Review:
         @handler(name)
         def run(input: Input) -> Output:
             given = input.arg(_ARGUMENT)
             cluster = Cluster(input)
-            request = Request(given["operation"], given["oldObject"], given["userInfo"], given["dryRun"], input, cluster=cluster)
+            old = None if given["oldObject"] is None else Object(given["oldObject"])
+            request = Request(given["operation"], old, given["userInfo"], given["dryRun"], input, cluster=cluster)
             request.sub_resource = given.get("subResource", "")
             verdict: dict[str, Any] = {}
             try:
-                _call(review, input.object, request)
-                verdict["object"] = input.object if is_mutating and not request.causes else None
+                # `request.input.object` is the same object, so that a change through it counts too.
+                reviewed = input.objects[0].object = (_Editable if is_mutating else Object)(input.object)
+                _call(review, reviewed, request)
+                if cluster.patches:
+                    raise TypeError("a webhook cannot patch an object; a defaulter changes its own in place")
+                verdict["object"] = reviewed._edited() if isinstance(reviewed, _Editable) and not request.causes else None
             except Denied as denial:
                 verdict["denied"] = str(denial)
             except BaseException as error:
@@ -116,3 +129,10 @@ def _call(function: Callable[..., object], *arguments: object) -> None:
     # `return False` must not allow a write.
     if function(*arguments) is not None:
         raise TypeError("a webhook function must return None; change the object in place, or raise Denied")
+
+
+def _teach_yaml() -> None:
+    """PyYAML refuses a subclass of `dict`, or writes its name."""
+    if (yaml := sys.modules.get("yaml")) and hasattr(yaml, "SafeDumper"):
+        for dumper in (yaml.Dumper, yaml.SafeDumper):
+            dumper.add_multi_representer(Object, dumper.represent_dict)

@@ -115,13 +115,13 @@ class TestSets(unittest.TestCase):
         with self.assertRaises(ValueError):
             desired_set(termination_policy=TerminationPolicy.DELETE, termination_policy_at=".spec.policy")
 
-    def test_a_text_is_no_option(self):
+    def test_an_unknown_text_is_no_option(self):
         for option in ("ready_when", "on_existing", "on_conflict", "on_immutable", "on_delete"):
-            with self.assertRaisesRegex(TypeError, f"{option} takes a constant"):
-                desired_entry("a", {}, **{option: "retain"})
-        with self.assertRaisesRegex(TypeError, "TerminationPolicy.DELETE, not the text 'Delete'"):
+            with self.assertRaisesRegex(ValueError, f"{option} must be one of"):
+                desired_entry("a", {}, **{option: "keep"})
+        with self.assertRaisesRegex(ValueError, "'keep-volumes', 'delete'"):
             desired_set(termination_policy="Delete")
-        with self.assertRaisesRegex(TypeError, "on_error takes a constant"):
+        with self.assertRaisesRegex(ValueError, "on_error must be one of"):
             request("pod", POD.delete("shop", "web"), on_error="catch")
 
     def test_an_order_that_is_not_given_is_empty(self):

@@ -43,7 +43,7 @@ class ScriptTest(unittest.TestCase):
 
     def test_a_command_that_a_host_refuses_is_an_error(self):
         for command, limit in [("ls", 1), (b"ls", 1), (["ls -l"], 1), ([], 1), (["sleep", 1], 1), (["ls"], 0)]:
-            with self.assertRaises(HandlerError):
+            with self.assertRaises((HandlerError, TypeError)):
                 FakeCluster(execs=[FakeExec([])]).exec("shop", "db-0", command, limit_bytes=limit)
 
     def test_logs_reviews_and_discovery_follow_the_script(self):

@@ -65,6 +65,7 @@ mod quota;
 mod read;
 mod registry;
 mod request;
+mod resize;
 mod resource;
 mod review;
 mod scale;

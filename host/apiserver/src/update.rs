@@ -251,6 +251,7 @@ async fn change(
     if !errors.is_empty() {
         return Err(Status::invalid(resource, name, &errors));
     }
+    crate::resize::admit(server, resource, old, &desired)?;
     if (resource.custom.is_some() || resource.rules.generation)
         && increments_generation(resource, old, &desired, part)
     {

@@ -4,6 +4,7 @@
 
 mod kind;
 mod placeholders;
+mod plain;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -106,15 +107,20 @@ impl Scaffold {
             (Template::Set, Language::C) => return Err(BuildError::NoSetTemplate),
             _ => {}
         }
+        let mut files = self.module_files(kind);
+        files.extend(self.sdk());
+        files.push((".gitignore".to_owned(), self.gitignore().into()));
+        self.write_new(files)
+    }
+
+    /// Writes all files or none into the folder, which must be empty or absent. Returns their sorted paths.
+    fn write_new(&self, mut files: Vec<(String, Vec<u8>)>) -> Result<Vec<PathBuf>, BuildError> {
         let is_taken = fs::read_dir(&self.folder).is_ok_and(|mut entries| entries.next().is_some());
         if is_taken || self.folder.is_file() {
             return Err(BuildError::NotEmpty {
                 folder: self.folder.clone(),
             });
         }
-        let mut files = self.module_files(kind);
-        files.extend(self.sdk());
-        files.push((".gitignore".to_owned(), self.gitignore().into()));
         files.sort();
         let existed = self.folder.exists();
         if let Err(error) = self.write(&files) {

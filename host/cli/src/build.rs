@@ -50,11 +50,12 @@ pub struct NewArgs {
     /// Name of the module: lower-case letters, digits and hyphens.
     #[arg(required_unless_present = "from_chart")]
     name: Option<String>,
-    /// Starting point: set (a straight-line handler that returns a desired set), operator (a typed custom resource with its CRD), graph
+    /// Starting point: plain (one Python or JavaScript file, which needs no build and no package manager), set (a straight-line handler
+    /// that returns a desired set), operator (a typed custom resource with its CRD), graph
     /// (dependent objects), chain (one phase with one request), batch (many objects per call) or machine (steps with an approval).
     /// Default: set, or chain in C. With --group, --kind or --plural, the default is operator, or graph in C and JavaScript.
-    #[arg(long)]
-    template: Option<Template>,
+    #[arg(long, value_parser = parse_start)]
+    template: Option<Start>,
     /// API group of the custom resource. Default: example.org.
     #[arg(long)]
     group: Option<String>,
@@ -69,6 +70,20 @@ pub struct NewArgs {
     folder: Option<PathBuf>,
     #[command(flatten)]
     chart: from_chart::ChartArgs,
+}
+
+/// What `new` starts from.
+#[derive(Clone, Copy)]
+enum Start {
+    Plain,
+    Project(Template),
+}
+
+fn parse_start(text: &str) -> Result<Start, String> {
+    match text {
+        "plain" => Ok(Start::Plain),
+        _ => (text.parse().map(Start::Project)).map_err(|error| format!("{error}, plain")),
+    }
 }
 
 /// The language of a new module. JavaScript and TypeScript build alike, but start from different files.
@@ -200,6 +215,17 @@ pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
     let mut scaffold = Scaffold::within(Path::new(""), language, name);
     scaffold.typescript = typescript;
     let is_custom = group.or(kind).or(plural).is_some();
+    if let Some(folder) = folder {
+        scaffold.folder.clone_from(folder);
+    }
+    let template = match *template {
+        Some(Start::Plain) => {
+            let kind = is_custom.then(|| CustomKind::new(Template::Graph, group, kind, plural));
+            return crate::new_plain::new(&scaffold, kind.transpose()?.as_ref());
+        }
+        Some(Start::Project(template)) => Some(template),
+        None => None,
+    };
     scaffold.template = template.unwrap_or(match language {
         Language::C if !is_custom => Template::Chain,
         _ if !is_custom => Template::Set,
@@ -207,9 +233,6 @@ pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
         _ => Template::Operator,
     });
     let kind = is_custom.then(|| CustomKind::new(scaffold.template, group, kind, plural));
-    if let Some(folder) = folder {
-        scaffold.folder.clone_from(folder);
-    }
     let files = scaffold.create_with(kind.transpose()?.as_ref())?;
     schema::add_to_module(&scaffold.folder)?;
     for file in files.iter().filter(|file| !file.starts_with("sdk")) {

@@ -158,8 +158,11 @@ fn read_values(files: &[PathBuf]) -> Result<Map<String, Value>> {
         let context = || format!("cannot read the values in {}", file.display());
         let bytes =
             configurator_files::read(file, configurator_files::MAX_TEXT).with_context(context)?;
-        let (documents, _) =
+        let (documents, warnings) =
             configurator_yaml::read::<Option<Map<String, Value>>>(&bytes).with_context(context)?;
+        for warning in warnings.iter() {
+            crate::input::warn(format_args!("{}: {warning}", file.display()));
+        }
         for layer in documents.into_iter().filter_map(|document| document.value) {
             ensure!(
                 !layer.contains_key("valuesFrom"),

@@ -248,6 +248,8 @@ fn resource_problem(
         }
     } else if let Some(meant) = covered().find(|resource| resource.resembles(name)) {
         format!("write {:?}", meant.plural)
+    } else if covered().any(|resource| name.strip_suffix("es") == Some(&resource.plural)) {
+        "write its kind in the singular".to_owned()
     } else if name.is_empty() || name.contains(char::is_uppercase) {
         "write the plural in lower case".to_owned()
     } else {

@@ -24,6 +24,7 @@ mod load_spinner;
 mod manifests;
 pub mod plan_text;
 mod policy;
+mod printed;
 mod probes;
 mod progress;
 mod project;
@@ -56,6 +57,7 @@ mod inspect;
 mod kubeconfig;
 mod load_replay;
 mod migrate;
+mod new_plain;
 mod pack;
 mod plan;
 mod proxy;
@@ -120,7 +122,7 @@ enum Command {
         /// The module: a component, a Helm chart, a JavaScript or Python file, or a manifest with `module.source`.
         module: PathBuf,
     },
-    /// Print the manifests that bring a Helm chart to a cluster.
+    /// Print the manifests that bring a source file or a Helm chart to a cluster.
     Pack(pack::PackArgs),
     /// Push a module to an OCI registry, and optionally sign it.
     Push(registry::PushArgs),

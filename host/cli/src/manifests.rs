@@ -55,6 +55,16 @@ impl Manifest {
         self.kind() == "CustomResourceDefinition"
     }
 
+    /// Returns the object's place in an apply: CustomResourceDefinitions, namespaces, other objects, Configurators.
+    pub fn rank(&self) -> u8 {
+        match self.kind() {
+            "CustomResourceDefinition" => 0,
+            "Namespace" => 1,
+            "Configurator" | "ClusterConfigurator" => 3,
+            _ => 2,
+        }
+    }
+
     /// Parses the object as a Configurator.
     ///
     /// # Errors
@@ -182,7 +192,7 @@ fn read_files(files: &[PathBuf]) -> anyhow::Result<Vec<Manifest>> {
 
 fn read_file(file: &Path, manifests: &mut Vec<Manifest>) -> anyhow::Result<()> {
     for (line, object) in input::documents_with_lines(file)? {
-        let manifest = Manifest {
+        let mut manifest = Manifest {
             file: input::name(file).to_owned(),
             object: flow::resource_of(object),
         };
@@ -191,6 +201,10 @@ fn read_file(file: &Path, manifests: &mut Vec<Manifest>) -> anyhow::Result<()> {
                 "{}: line {line}: the document is not a Kubernetes object; give each object an apiVersion and a kind",
                 manifest.file.display()
             );
+        }
+        let folder = manifest.file.parent().unwrap_or(Path::new(""));
+        if let Err(error) = manifest_files::inline_source_files(&mut manifest.object, folder) {
+            bail!("{}: line {line}: {error}", manifest.file.display());
         }
         manifests.push(manifest);
     }
@@ -213,17 +227,12 @@ pub fn flows(manifests: &[Manifest]) -> anyhow::Result<FlowSet> {
     flows.collect()
 }
 
-/// Applies the objects in this order: CustomResourceDefinitions, namespaces, other objects, Configurators.
+/// Applies the objects in the order of their [rank](Manifest::rank).
 ///
 /// # Errors
 /// Fails if the API rejects an object. The message names the object and its file.
 pub async fn apply(client: &Client, mut manifests: Vec<Manifest>) -> anyhow::Result<()> {
-    manifests.sort_by_key(|manifest| match manifest.kind() {
-        "CustomResourceDefinition" => 0,
-        "Namespace" => 1,
-        "Configurator" | "ClusterConfigurator" => 3,
-        _ => 2,
-    });
+    manifests.sort_by_key(Manifest::rank);
     for manifest in manifests {
         let description = format!(
             "{} {:?} of {}",

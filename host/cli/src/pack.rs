@@ -6,6 +6,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
+use configurator_core::request::group_of;
 use configurator_guest::chart::is_chart;
 use configurator_guest::digest::Digest;
 use configurator_host::modules::chart;
@@ -16,61 +17,134 @@ use flate2::write::GzEncoder;
 use k8s_openapi::ByteString;
 use serde_json::{Value, json};
 
+use crate::connection::ConnectionArgs;
 use crate::manifests::{self, Manifest};
+use crate::{input, rbac};
 
 /// The most that Kubernetes stores in a ConfigMap.
 const MAX_CONFIG_MAP: usize = 1 << 20;
 const KEY: &str = "chart.tgz";
 
-/// Print the manifests that bring a Helm chart to a cluster.
+/// Print the manifests that bring a source file or a Helm chart to a cluster.
 #[derive(Args)]
 pub struct PackArgs {
-    /// Manifest of a Configurator whose `module.file` is a chart. The path of the chart starts at the manifest's folder.
+    /// Manifest of a Configurator whose `module.file` is a .py or .js file or a chart, or the folder with it. The module's path starts at
+    /// the manifest's folder.
     #[arg(short, long, value_name = "FILE")]
     file: PathBuf,
-    /// Namespace of the ConfigMap, unless the Configurator has one.
+    /// Namespace of the host. It also gets the ConfigMap of a chart, unless the Configurator has a namespace.
     #[arg(short, long, default_value = "configurator")]
     namespace: String,
     /// Print no ConfigMap, because a registry has the chart under this reference.
-    #[arg(long, value_name = "REFERENCE", conflicts_with = "namespace")]
+    #[arg(long, value_name = "REFERENCE")]
     oci: Option<String>,
+    /// Print all that a cluster with a host needs: also the CRDs in the subfolder crds, and the roles of `configurator rbac --separate`.
+    /// Omits the objects of those CRDs, which kubectl cannot apply together with them.
+    #[arg(long)]
+    all: bool,
+    /// Name of the host's ServiceAccount, for the roles. Default: configurator.
+    #[arg(long, value_name = "ACCOUNT", requires = "all")]
+    service_account: Option<String>,
+    #[command(flatten)]
+    connection: ConnectionArgs,
 }
 
-/// Prints the objects of the file. Each Configurator names its chart by digest, and follows the ConfigMap that holds the chart.
+/// Prints the objects of the file. Each Configurator has the text of its source file. Or it names its chart by digest, and follows the
+/// ConfigMap that holds the chart.
 ///
 /// # Errors
-/// Fails, and prints nothing, if a module is no chart or does not fit.
+/// Fails, and prints nothing, if a module is a component or does not fit.
 pub fn pack(args: &PackArgs) -> Result<ExitCode> {
-    let all = manifests::read(std::slice::from_ref(&args.file))?;
+    let paths = std::slice::from_ref(&args.file);
+    let read = match args.all {
+        true => installable(manifests::read_with_definitions(paths)?),
+        false => manifests::read(paths)?,
+    };
     ensure!(
-        all.iter().any(Manifest::is_configurator),
+        read.iter().any(Manifest::is_configurator),
         "{} has no Configurator; name the file configurator.yaml",
         args.file.display()
     );
-    let mut documents = Vec::new();
-    for manifest in &all {
+    let mut all = Vec::new();
+    for manifest in read {
         let objects = match manifest.is_configurator() {
-            true => packed(manifest, args)
-                .with_context(|| format!("cannot pack the chart of {}", manifest.name()))?,
-            false => vec![manifest.object.clone()],
+            true => packed(&manifest, args)
+                .with_context(|| format!("cannot pack the module of {}", manifest.name()))?,
+            false => vec![manifest.object],
         };
-        for object in &objects {
-            documents.push(configurator_yaml::to_string(object)?);
-        }
+        let file = &manifest.file;
+        all.extend(objects.into_iter().map(|object| Manifest {
+            file: file.clone(),
+            object,
+        }));
+    }
+    let documents = all
+        .iter()
+        .map(|manifest| configurator_yaml::to_string(&manifest.object));
+    let mut documents = documents.collect::<Result<Vec<_>, _>>()?;
+    if args.all {
+        // A Configurator starts at once if its roles exist.
+        let account = (args.namespace.as_str(), args.service_account.as_deref());
+        let first = all
+            .iter()
+            .position(Manifest::is_configurator)
+            .unwrap_or_default();
+        documents.insert(
+            first,
+            rbac::separate_roles(&all, account, &args.connection)?,
+        );
     }
     out!("{}", documents.join("---\n"));
     Ok(ExitCode::SUCCESS)
 }
 
+/// Returns the objects that one `kubectl apply` can create, in the order in which they need each other.
+fn installable(mut all: Vec<Manifest>) -> Vec<Manifest> {
+    let definitions = all.iter().filter(|manifest| manifest.is_definition());
+    let defined = Vec::from_iter(definitions.map(|Manifest { object, .. }| {
+        ["/spec/group", "/spec/names/kind"].map(|path| text(object, path).to_owned())
+    }));
+    all.retain(|manifest| {
+        let kind = [
+            group_of(text(&manifest.object, "/apiVersion")),
+            manifest.kind(),
+        ];
+        let is_new = defined.iter().any(|defined| *defined == kind);
+        if is_new {
+            input::warn(format_args!(
+                "left out the {} {} of {}; apply it when its CRD exists",
+                manifest.kind(),
+                manifest.name(),
+                manifest.file.display()
+            ));
+        }
+        !is_new
+    });
+    all.sort_by_key(Manifest::rank);
+    all
+}
+
 fn packed(manifest: &Manifest, args: &PackArgs) -> Result<Vec<Value>> {
     let file = text(&manifest.object, "/spec/module/file");
-    ensure!(!file.is_empty(), "it has no spec.module.file");
-    let path = (manifest.file.parent().unwrap_or(Path::new(""))).join(file);
-    // The simulator reads a chart with this function too.
+    if file.is_empty() {
+        ensure!(
+            args.oci.is_none(),
+            "--oci is for a chart, and it has none in spec.module.file"
+        );
+        return Ok(vec![manifest.object.clone()]);
+    }
+    let folder = manifest.file.parent().unwrap_or(Path::new(""));
+    let path = folder.join(file);
     let bytes = chart::read(&path)?;
+    if path.is_dir() && !chart::stays_within(&path, &[folder.to_owned(), path.clone()]) {
+        input::warn(format_args!(
+            "{} has a link out of the operator's folder, and the output has what it leads to; `simulate` refuses such a link",
+            path.display()
+        ));
+    }
     ensure!(
         is_chart(&bytes),
-        "{} is not a Helm chart; for another module, use `configurator push`",
+        "{} is neither a source file nor a Helm chart; for a component, use `configurator push`",
         path.display()
     );
     let mut objects = Vec::new();

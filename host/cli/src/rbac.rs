@@ -25,6 +25,9 @@ use crate::embedded;
 use crate::manifests::{self, Manifest};
 use crate::settings::Settings;
 
+/// The default name of the host's ServiceAccount.
+const HOST: &str = "configurator";
+
 /// Print the permissions that the host needs in a cluster, and the permissions of the ServiceAccounts that Configurators act as.
 #[derive(Args)]
 pub struct RbacArgs {
@@ -38,7 +41,7 @@ pub struct RbacArgs {
     files: Vec<PathBuf>,
     /// Name of the host's ServiceAccount and of the roles and bindings for it. Roles and bindings for other ServiceAccounts are named
     /// NAME-ACCOUNT.
-    #[arg(long, default_value = "configurator")]
+    #[arg(long, default_value = HOST)]
     name: String,
     /// Namespace of the ServiceAccount.
     #[arg(long, default_value = "configurator")]
@@ -87,13 +90,38 @@ pub fn rbac(args: &RbacArgs) -> anyhow::Result<ExitCode> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
-    crate::output::data(&runtime.block_on(render(args))?);
+    let manifests = manifests::read_with_definitions(&args.files)?;
+    crate::output::data(&runtime.block_on(render(args, &manifests))?);
     Ok(ExitCode::SUCCESS)
 }
 
-async fn render(args: &RbacArgs) -> anyhow::Result<String> {
-    let manifests = manifests::read_with_definitions(&args.files)?;
-    let flows = manifests::flows(&manifests)?;
+/// Returns the roles of each Configurator, as `--separate` prints them for the host's account in `namespace`.
+pub(crate) fn separate_roles(
+    manifests: &[Manifest],
+    (namespace, account): (&str, Option<&str>),
+    connection: &ConnectionArgs,
+) -> anyhow::Result<String> {
+    let args = RbacArgs {
+        files: Vec::new(),
+        name: HOST.to_owned(),
+        namespace: namespace.to_owned(),
+        service_account: account.map(str::to_owned),
+        separate: true,
+        no_statuses: false,
+        no_finalizers: false,
+        cluster_store: false,
+        webhooks: false,
+        connection: connection.clone(),
+        output: Format::Manifests,
+    };
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    runtime.block_on(render(&args, manifests))
+}
+
+async fn render(args: &RbacArgs, manifests: &[Manifest]) -> anyhow::Result<String> {
+    let flows = manifests::flows(manifests)?;
     let configurators: Vec<Manifest> = manifests
         .iter()
         .filter(|manifest| manifest.is_configurator())
@@ -103,8 +131,8 @@ async fn render(args: &RbacArgs) -> anyhow::Result<String> {
         !configurators.is_empty() || args.files.is_empty(),
         "there is no Configurator in these files"
     );
-    let client = discovery_client(&args.connection, manifests.clone()).await?;
-    crate::idle_rules::warn(&client, &manifests).await;
+    let client = discovery_client(&args.connection, manifests.to_vec()).await?;
+    crate::idle_rules::warn(&client, manifests).await;
     let would_revoke = args.output == Format::Values && !args.separate && appends_to_permissions();
     if would_revoke {
         crate::input::warn(

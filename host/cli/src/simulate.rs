@@ -84,7 +84,8 @@ pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
     for path in &args.paths {
         if path.is_dir() {
             files.extend(Scenario::files(path)?);
-        } else {
+        } else if args.paths.len() == 1 || !path.to_string_lossy().ends_with(".golden.yaml") {
+            // A shell pattern names the golden files too.
             files.push(path.clone());
         }
     }

@@ -7,7 +7,9 @@ use std::path::Path;
 use anyhow::{Context as _, Result, bail, ensure};
 use configurator_guest::bytes::ModuleBytes;
 use configurator_host::manifest_files;
-use configurator_host::modules::source_code::{encode, file_name, text_in_manifest};
+use configurator_host::modules::source_code::{
+    encode, encode_declared, file_name, text_in_manifest,
+};
 use configurator_host::modules::{MAX_MODULE_SIZE, chart};
 use configurator_host::resource::{Configurator, LanguageSpec, SourceSpec};
 use serde_json::{Value, json};
@@ -19,7 +21,7 @@ pub struct Text<'a> {
     manifest: &'a Manifest,
     /// The name of the field that holds the text.
     field: &'a str,
-    language: LanguageSpec,
+    source: &'a SourceSpec,
     content: String,
 }
 
@@ -33,7 +35,7 @@ impl<'a> Text<'a> {
         let text = |manifest, field, content| Self {
             manifest,
             field,
-            language: source.language,
+            source,
             content,
         };
         let Some(location) = &source.config_map else {
@@ -51,12 +53,15 @@ impl<'a> Text<'a> {
     }
 
     pub fn module(&self) -> ModuleBytes {
-        encode(self.language, &self.content)
+        encode_declared(self.source, &self.content)
     }
 
     /// Returns the manifest's `FILE:LINE` for an interpreter's error, which starts with its own `FILE:LINE`.
     pub fn locate(&self, error: &str) -> Option<String> {
-        let rest = error.strip_prefix(file_name(self.language))?;
+        if self.source.name.is_some() {
+            return None;
+        }
+        let rest = error.strip_prefix(file_name(self.source.language))?;
         let line = rest.split(':').nth(1)?.parse().ok()?;
         // A pipe cannot be read twice.
         let file = Some(&self.manifest.file).filter(|file| file.is_file())?;

@@ -9,7 +9,10 @@ use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::{Context, Layer, SubscriberExt as _};
 
 use crate::escape::Escaped;
+use crate::printed::Printed;
 
+/// The target of the lines that handlers log.
+const GUEST: &str = "configurator::guest";
 /// The field of a log event that holds a stack trace.
 const FIELD: &str = "stack";
 /// The starts of a WebAssembly frame and of the log in the message of a trap.
@@ -125,19 +128,19 @@ impl LoggedError {
     }
 }
 
-/// Calls `run`, and also returns the distinct errors with a stack trace that handlers log on this thread.
-pub(crate) fn capture<T>(run: impl FnOnce() -> T) -> (T, Vec<LoggedError>) {
-    let errors = Arc::default();
+/// Calls `run`, and also returns the distinct errors with a stack trace that handlers log on this thread, and their other lines.
+pub(crate) fn capture<T>(run: impl FnOnce() -> T) -> (T, Vec<LoggedError>, Printed) {
+    let (errors, printed) = (Arc::default(), Printed::default());
+    let failures = Targets::new()
+        .with_target(GUEST, Level::ERROR)
+        .with_target("configurator_host::webhooks::handlers", Level::WARN);
+    let lines = Targets::new().with_target(GUEST, Level::INFO);
     let subscriber = tracing_subscriber::registry()
-        .with(Errors(Arc::clone(&errors)))
-        .with(
-            Targets::new()
-                .with_target("configurator::guest", Level::ERROR)
-                .with_target("configurator_host::webhooks::handlers", Level::WARN),
-        );
+        .with(Errors(Arc::clone(&errors)).with_filter(failures))
+        .with(printed.clone().with_filter(lines));
     let result = tracing::subscriber::with_default(subscriber, run);
     let mut errors = errors.lock().unwrap_or_else(PoisonError::into_inner);
-    (result, std::mem::take(&mut errors.all))
+    (result, std::mem::take(&mut errors.all), printed)
 }
 
 struct Errors(Arc<Mutex<Captured>>);

@@ -208,7 +208,7 @@ impl Cause {
                 "Correct the field, the module or the source that the message names. The host then starts the Configurator."
             }
             Self::Handler => {
-                "Fix the handler or the object, or roll the Configurator back to its previous module. `configurator logs` shows the handler's log."
+                "Fix the handler or the object, or roll the Configurator back to its previous module. The handler writes to the host's log, which `configurator logs` reads from the host's Pods."
             }
             Self::Request => {
                 "Correct what the message names, then retry the Configurator. A change to the object also starts a new run."
@@ -235,7 +235,7 @@ impl Cause {
                 "Correct what the message names. The Configurator keeps running meanwhile."
             }
             Self::MemberNotReady => {
-                "Inspect the member with `kubectl describe`. The set continues by itself when the member is ready."
+                "`configurator sets why` shows what the member waits for. The set continues by itself when the member is ready."
             }
             Self::SetHeld => {
                 "Confirm the prune, change the termination policy or undo the external change, as the message says."

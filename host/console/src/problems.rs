@@ -179,14 +179,21 @@ impl Problems {
             Some(reported) => reported,
             None => Cause::of_message(&status.waiting_for).unwrap_or(cause),
         };
-        if cause != Cause::MemberNotReady || is_overdue(since, now) {
+        let subject = Subject {
+            configurator: configurator_of(set),
+            object: Some(owner_of(set)),
+        };
+        // A rejected member also fails the run of its owner, which says more.
+        let is_explained = (self.0.iter())
+            .any(|(cause, group)| cause.is_failure() && group.contains_key(&subject));
+        if cause != Cause::MemberNotReady || is_overdue(since, now) && !is_explained {
             let message = match status.state.as_str() {
                 "Progressing" | "Failed" => status.waiting_for.clone(),
                 state => format!("{state}: {}", status.waiting_for),
             };
             self.add(
-                &configurator_of(set),
-                Some(owner_of(set)),
+                &subject.configurator,
+                subject.object,
                 Finding {
                     cause,
                     message,

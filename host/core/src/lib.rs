@@ -75,4 +75,6 @@ pub mod rounds;
 pub mod run;
 pub mod service_account;
 #[doc(hidden)]
+pub mod spelling;
+#[doc(hidden)]
 pub mod webhook_reads;

@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use crate::document::Document;
+use crate::spelling::Spelling;
 
 /// The module that a run started with. The run keeps it to the end, even if the host swaps modules, so a run never mixes two modules.
 ///
@@ -14,6 +15,7 @@ pub struct RunModule {
     digest: Arc<str>,
     module: Arc<dyn Any + Send + Sync>,
     parameters: Option<Document>,
+    spelling: Spelling,
 }
 
 impl RunModule {
@@ -24,6 +26,7 @@ impl RunModule {
             digest: digest.into(),
             module,
             parameters: None,
+            spelling: Spelling::default(),
         }
     }
 
@@ -32,6 +35,20 @@ impl RunModule {
     #[must_use]
     pub fn with_parameters(self, parameters: Option<Document>) -> Self {
         Self { parameters, ..self }
+    }
+
+    /// Sets how messages for this module's author spell options.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_spelling(self, spelling: Spelling) -> Self {
+        Self { spelling, ..self }
+    }
+
+    /// Returns how messages for this module's author spell options.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn spelling(&self) -> Spelling {
+        self.spelling
     }
 
     /// Returns the module's own parameters, if it has any.

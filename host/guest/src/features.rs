@@ -1,6 +1,7 @@
 //! The optional features that a module declares. The types of the contract cannot grow, so a reserved handler lists them.
 
 use configurator_core::handler::ModuleDescription;
+use configurator_core::spelling::Spelling;
 
 /// The name of the handler whose description lists the features.
 const HANDLER: &str = "configurator.dev/features";
@@ -20,6 +21,7 @@ pub(crate) struct Features {
     pub(crate) triggers: bool,
     /// True if the module takes the time of the latest tick out of its triggers.
     pub(crate) last_tick: bool,
+    pub(crate) spelling: Spelling,
 }
 
 impl Features {
@@ -39,6 +41,11 @@ impl Features {
             no_secure_random: has("no-secure-random"),
             triggers: has("triggers"),
             last_tick: has("last-tick"),
+            spelling: match (has("snake-case"), has("camel-case")) {
+                (true, _) => Spelling::Snake,
+                (_, true) => Spelling::Camel,
+                _ => Spelling::Contract,
+            },
         };
         description
             .handlers

@@ -6,6 +6,7 @@ use std::sync::atomic::AtomicU64;
 
 use configurator_core::configurator::SecureRandom;
 use configurator_core::handler::ModuleDescription;
+use configurator_core::module::RunModule;
 
 use crate::chart::ChartMetadata;
 use crate::digest::Digest;
@@ -111,6 +112,14 @@ impl Module {
     #[must_use]
     pub const fn marks_seeding(&self) -> bool {
         self.metadata.features.marks_seeding
+    }
+
+    /// Returns the module as a run holds it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn for_runs(self: Arc<Self>) -> RunModule {
+        let spelling = self.metadata.features.spelling;
+        RunModule::new(&self.digest().to_string(), self).with_spelling(spelling)
     }
 
     /// Returns the version of `configurator:handler` that the module was built for, such as `0.1.0`.

@@ -3,7 +3,7 @@
 use configurator_core::field;
 use configurator_guest::bytes::ModuleBytes;
 use configurator_guest::source::{Source, SourceLanguage};
-use configurator_resource::{LanguageSpec, SourceConfigMapSpec};
+use configurator_resource::{LanguageSpec, SourceConfigMapSpec, SourceSpec};
 use k8s_openapi::api::core::v1::ConfigMap;
 use serde::Deserialize as _;
 use serde_json::Value;
@@ -11,8 +11,20 @@ use serde_json::Value;
 /// Returns the module for a text. Its digest does not depend on where the text is stored.
 #[must_use]
 pub fn encode(language: LanguageSpec, text: &str) -> ModuleBytes {
+    encode_file(language, file_name(language), text)
+}
+
+/// Works like [`encode`], with the name that a Configurator gives the text.
+#[doc(hidden)]
+#[must_use]
+pub fn encode_declared(source: &SourceSpec, text: &str) -> ModuleBytes {
+    let name = source.name.as_deref().unwrap_or(file_name(source.language));
+    encode_file(source.language, name, text)
+}
+
+fn encode_file(language: LanguageSpec, name: &str, text: &str) -> ModuleBytes {
     let text = text.trim_start_matches('\u{feff}');
-    let files = vec![(file_name(language).to_owned(), text.to_owned())];
+    let files = vec![(name.to_owned(), text.to_owned())];
     let language = match language {
         LanguageSpec::JavaScript => SourceLanguage::JavaScript,
         LanguageSpec::Python => SourceLanguage::Python,

@@ -108,8 +108,8 @@ pub use self::watch::{EventSpec, RelatedSpec, RelationSpec, ScheduleSpec, WatchS
 )]
 #[serde(rename_all = "camelCase")]
 #[x_kube(
-    validation = Rule::new("has(self.chain) ? !has(self.machine) : has(self.machine) || has(self.webhooks) || has(self.manages) || has(self.reads)")
-        .message("must have either a chain or a machine, or only webhooks"),
+    validation = Rule::new("has(self.chain) ? !has(self.machine) : has(self.machine) || has(self.webhooks) || has(self.manages) || has(self.patches) || has(self.reads)")
+        .message("must have either a chain or a machine, or only webhooks; the short form needs a list under manages, patches or reads, which may be []"),
     validation = Rule::new("!has(self.deletion) || !has(self.deletion.by) || self.deletion.by != 'Finalizer' || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])")
         .message("the host never places a finalizer on Pods, Nodes or Namespaces: use deletion.by: Ledger")
         .field_path(".deletion.by"),

@@ -16,10 +16,13 @@ use crate::source::{SourceConfigMapSpec, SourceSpec};
     validation = Rule::new("[has(self.file), has(self.configMap), has(self.oci), has(self.source), has(self.python), has(self.javascript)].exists_one(named, named)")
         .message("a module needs one source: file, configMap, oci or source, which python and javascript abbreviate"),
     validation = Rule::new("!has(self.configMap) || has(self.digest)")
-        .message("a module in a ConfigMap needs a digest")
+        .message("a module in a ConfigMap needs a digest"),
+    validation = Rule::new("!has(self.file) || !(self.file.endsWith('.py') || self.file.endsWith('.js') || self.file.endsWith('.mjs'))")
+        .message("a cluster cannot read a source file beside the manifest; apply the output of `configurator pack -f FILE`")
 )]
 pub struct ModuleSpec {
-    /// A file in one of the host's module folders.
+    /// A file in one of the host's module folders. The commands also take a `.py` or `.js` file beside the manifest, which
+    /// `configurator pack` turns into `source`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
     /// A key of a ConfigMap that holds the module.

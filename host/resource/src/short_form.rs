@@ -11,8 +11,11 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
+use crate::LanguageSpec;
+
 /// The handler that the short form calls.
 const HANDLER: &str = "reconcile";
+const NO_NAMESPACE: &str = "the watched objects have no namespace, so list `namespaces`, or write `namespaces: [\"*\"]` for all";
 /// The fields of a module that hold source code.
 pub(crate) const LANGUAGES: [&str; 2] = ["python", "javascript"];
 
@@ -73,11 +76,19 @@ pub(crate) struct KindSpec {
     namespaces: Option<Vec<String>>,
 }
 
+/// What a list of kinds allows.
+#[derive(Clone, Copy)]
+enum Access {
+    Manage,
+    Patch,
+    Read,
+}
+
 /// Returns whether the manifest of a Configurator has the short form.
 #[must_use]
 pub fn is_short(manifest: &Value) -> bool {
     let has = |path| field::at(manifest, path).is_some_and(|list| !list.is_null());
-    has("/spec/manages") || has("/spec/reads")
+    has("/spec/manages") || has("/spec/patches") || has("/spec/reads")
 }
 
 /// Rewrites the manifest of a Configurator in the long form. An explicit field wins, and a manifest in the long form stays as it is.
@@ -107,6 +118,10 @@ pub fn expand(manifest: &mut Value) -> Result<(), String> {
     mistakes.into_iter().next().map_or(Ok(()), Err)
 }
 
+fn lacks_namespace(watched: &str) -> bool {
+    watched != "Namespace." && CLUSTER_SCOPED.contains(&watched)
+}
+
 fn kind_name(api_version: &str, kind: &str) -> String {
     format!("{kind}.{}", group_of(api_version))
 }
@@ -123,6 +138,14 @@ fn expand_source(path: &str, module: &mut Value) -> Result<(), String> {
         if has(module, "source") {
             return Err(format!(
                 "{path}.{language}: a module has only one of python, javascript and source"
+            ));
+        }
+        let is_name = |text: &&str| {
+            !text.contains(char::is_whitespace) && LanguageSpec::of_file(text).is_some()
+        };
+        if let Some(file) = code.as_str().filter(is_name) {
+            return Err(format!(
+                "{path}.{language}: holds the code itself; to name a file, write `file: {file}`"
             ));
         }
         let source = json!({"language": language, "inline": code});
@@ -156,10 +179,14 @@ fn add_defaults(spec: &mut Map<String, Value>, watched: &str) {
     }
 }
 
-/// Gives the explicit rules the scope, and appends those of `manages` and `reads`, so that the explicit ones keep their positions.
+/// Gives the explicit rules the scope, and appends those of the lists of kinds, so that the explicit ones keep their positions.
 fn add_rules(spec: &mut Map<String, Value>, watched: &str, mistakes: &mut Vec<String>) {
     let mut added = Vec::new();
-    for (field, is_managed) in [("manages", true), ("reads", false)] {
+    for (field, access) in [
+        ("manages", Access::Manage),
+        ("reads", Access::Read),
+        ("patches", Access::Patch),
+    ] {
         let kinds = match spec.remove(field).unwrap_or_default() {
             Value::Array(kinds) => kinds,
             Value::Null => continue,
@@ -170,7 +197,7 @@ fn add_rules(spec: &mut Map<String, Value>, watched: &str, mistakes: &mut Vec<St
         };
         for (index, kind) in kinds.iter().enumerate() {
             let parsed = crate::parse::<KindSpec>(kind).map_err(|error| error.to_string());
-            match parsed.and_then(|kind| kind.rule(is_managed, watched)) {
+            match parsed.and_then(|kind| kind.rule(access, watched)) {
                 Ok(rule) => added.push(rule),
                 Err(message) => mistakes.push(format!("spec.{field}[{index}]: {message}")),
             }
@@ -181,7 +208,10 @@ fn add_rules(spec: &mut Map<String, Value>, watched: &str, mistakes: &mut Vec<St
         return;
     };
     for sink in ["kubernetes", "exec"] {
-        for rule in objects_in(capabilities.get_mut(sink)) {
+        for (index, rule) in objects_in(capabilities.get_mut(sink)).enumerate() {
+            if !has(rule, "namespaces") && lacks_namespace(watched) {
+                mistakes.push(format!("spec.capabilities.{sink}[{index}]: {NO_NAMESPACE}"));
+            }
             fill(rule, "namespaces", json!([SAME_AS_OBJECT]));
         }
     }
@@ -191,7 +221,7 @@ fn add_rules(spec: &mut Map<String, Value>, watched: &str, mistakes: &mut Vec<St
 }
 
 impl KindSpec {
-    fn rule(self, is_managed: bool, watched: &str) -> Result<Value, String> {
+    fn rule(self, access: Access, watched: &str) -> Result<Value, String> {
         let (group, kind) = (group_of(&self.api_version), &self.kind);
         let is_cluster_scoped = CLUSTER_SCOPED.contains(&&*kind_name(&self.api_version, kind));
         let namespaces = match self.namespaces {
@@ -202,22 +232,20 @@ impl KindSpec {
                     "a {kind} has no namespace, so list the `names` that the handler may reach, or write `names: [\"*\"]` for all"
                 ));
             }
-            None if watched != "Namespace." && CLUSTER_SCOPED.contains(&watched) => {
-                return Err(
-                    "the watched objects have no namespace, so list `namespaces`, or write `namespaces: [\"*\"]` for all".to_owned(),
-                );
-            }
+            None if lacks_namespace(watched) => return Err(NO_NAMESPACE.to_owned()),
             None => vec![SAME_AS_OBJECT.to_owned()],
         };
         let names = self
             .names
             .filter(|names| !names.iter().any(|name| name == "*"));
         // A list has no name. The cache watches a named object without `watch`, for which roles would grant a list of all objects.
-        let verbs = match (is_managed, &names) {
-            (true, None) => json!(["apply", "delete", "get", "list", "watch"]),
-            (true, Some(_)) => json!(["apply", "delete", "get", "watch"]),
-            (false, None) => json!(["get", "list", "watch"]),
-            (false, Some(_)) => json!(["get"]),
+        let verbs = match (access, &names) {
+            (Access::Manage, None) => json!(["apply", "delete", "get", "list", "watch"]),
+            (Access::Manage, Some(_)) => json!(["apply", "delete", "get", "watch"]),
+            (Access::Patch, None) => json!(["get", "list", "patch", "watch"]),
+            (Access::Patch, Some(_)) => json!(["get", "patch"]),
+            (Access::Read, None) => json!(["get", "list", "watch"]),
+            (Access::Read, Some(_)) => json!(["get"]),
         };
         let regular = || ApiResource::from_gvk(&GroupVersionKind::gvk(group, "", kind)).plural;
         let mut rule = Map::from_iter([

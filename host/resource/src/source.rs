@@ -23,11 +23,18 @@ pub struct SourceSpec {
     /// A key of a ConfigMap that holds the text. The host swaps the module when the text changes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub config_map: Option<SourceConfigMapSpec>,
+    /// The name of the file that the text comes from, such as `handler.py`. Errors have this name instead of `source.py` or `source.js`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 255), regex(pattern = r"^[^/:]+\.(py|m?js)$"))]
+    pub name: Option<String>,
 }
 
 impl SourceSpec {
     /// Returns the location of the text, without the text.
     pub(crate) fn display_name(&self) -> String {
+        if let (None, Some(name)) = (&self.config_map, &self.name) {
+            return name.clone();
+        }
         match (&self.config_map, self.language) {
             (Some(map), _) => format!("{}/{}", map.object(), map.key),
             (None, LanguageSpec::JavaScript) => "inline JavaScript".to_owned(),
@@ -44,6 +51,19 @@ pub enum LanguageSpec {
     JavaScript,
     /// A Python module.
     Python,
+}
+
+impl LanguageSpec {
+    /// Returns the language of a source file, by its name.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_file(name: &str) -> Option<Self> {
+        match name.rsplit_once('.')?.1 {
+            "js" | "mjs" => Some(Self::JavaScript),
+            "py" => Some(Self::Python),
+            _ => None,
+        }
+    }
 }
 
 /// Source code in a ConfigMap.

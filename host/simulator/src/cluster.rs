@@ -16,7 +16,7 @@ use configurator_host::sinks::{Scope, Sink, Sinks};
 use parking_lot::Mutex;
 use serde_json::{Map, Value, json};
 
-use crate::outcome::has_fields;
+use crate::matching::has_fields;
 use crate::responses::ScriptedResponses;
 use crate::scenario::{Scenario, ScriptedExec, ScriptedLog, ScriptedReview, version_numbers};
 

@@ -320,6 +320,7 @@ fn title(step: &Step) -> String {
         Step::Delete(name) => ("delete", name.clone()),
         Step::Scale(scaling) => ("scale", scaling.object()),
         Step::Denied { .. } | Step::Refused(_) => return "denied".to_owned(),
+        Step::Expect(_) => return "expect".to_owned(),
         Step::Config(_) => return "config".to_owned(),
         Step::Secrets(_) => return "secrets".to_owned(),
         Step::Wait(span) => return format!("wait {span}"),

@@ -421,6 +421,7 @@ fn deletes(steps: &[Step]) -> bool {
         | Step::Refused(_)
         | Step::Config(_)
         | Step::Secrets(_)
+        | Step::Expect(_)
         | Step::Wait(_) => false,
     })
 }

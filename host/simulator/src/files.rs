@@ -46,11 +46,19 @@ pub(crate) fn objects(
                 .iter()
                 .map(|warning| format!("{}: {warning}", file.display())),
         );
-        objects.extend(
-            documents
-                .into_iter()
-                .flat_map(|document| list::objects(document.value)),
-        );
+        for document in documents {
+            objects.extend(with_sources(document.value, &file)?);
+        }
+    }
+    Ok(objects)
+}
+
+/// Returns the objects of a document, with the text of the source files that they name relative to `file`.
+pub(crate) fn with_sources(document: Value, file: &Path) -> Result<Vec<Value>, SimulatorError> {
+    let mut objects = Vec::from_iter(list::objects(document));
+    for object in &mut objects {
+        manifest_files::inline_source_files(object, file.parent().unwrap_or(Path::new("")))
+            .map_err(|error| malformed(file, error))?;
     }
     Ok(objects)
 }
@@ -68,7 +76,7 @@ pub(crate) struct Declared {
 pub(crate) fn declared(scenario: &Scenario) -> Result<Declared, SimulatorError> {
     let (objects, file) = match &scenario.configurator {
         ConfiguratorSource::Manifest(manifest) => (
-            Vec::from_iter(list::objects(manifest.clone())),
+            with_sources(manifest.clone(), &scenario.file)?,
             scenario.file.clone(),
         ),
         ConfiguratorSource::File(file) => {

@@ -33,6 +33,7 @@ mod faults;
 mod files;
 mod golden;
 pub mod loops;
+mod matching;
 mod members;
 mod modules;
 #[doc(hidden)]

@@ -13,8 +13,9 @@ use serde_json::{Map, Value, json};
 use crate::SimulatorError;
 use crate::files::malformed;
 use crate::golden::GoldenFile;
+use crate::matching;
 use crate::rejections::{RejectedMember, Rejections};
-use crate::scenario::{ObjectName, Scenario};
+use crate::scenario::{Expectation, ObjectName, Scenario};
 
 /// The outcome of a scenario.
 #[derive(Debug, Clone)]
@@ -56,8 +57,10 @@ pub struct Outcome {
     pub(super) run_starts: Vec<Option<Timestamp>>,
     /// The effects of handlers after each step.
     pub(super) effects: Value,
-    /// The actual object, if any, for each object that the scenario expects.
-    pub(super) expected_objects: Vec<Option<Value>>,
+    /// What the steps `expect` have missed.
+    pub(super) unmet_steps: Vec<String>,
+    /// The candidates for each object that the scenario expects.
+    pub(super) expected_objects: Vec<Vec<Value>>,
     /// One flag for each object that the scenario expects to be absent. True if the object is absent.
     pub(super) expected_absences: Vec<bool>,
 }
@@ -176,20 +179,25 @@ impl Outcome {
     #[must_use]
     pub fn unmet(&self, scenario: &Scenario) -> Vec<String> {
         let expect = &scenario.expect;
-        let mut unmet = [&*self.refusals, &self.unanswered].concat();
-        for (expected, found) in expect.objects.iter().zip(&self.expected_objects) {
-            match found {
-                None => unmet.push(format!(
-                    "the object does not exist: {}",
-                    kind_and_name(expected)
-                )),
-                Some(found) => unmet.extend(mismatches(expected, found).into_iter().map(
-                    |(path, difference)| {
-                        format!("{}: {path} {difference}", kind_and_name(expected))
-                    },
-                )),
+        let mut unmet = [&*self.refusals, &self.unanswered, &self.unmet_steps].concat();
+        unmet.extend(self.unmet_of(expect));
+        for (object, why) in &self.failures {
+            if !expect.failures.contains(object) {
+                unmet.push(format!("{object} failed permanently: {why}"));
             }
         }
+        // Another failure may be the reason why a part had no effect.
+        if unmet.is_empty() {
+            unmet.clone_from(&self.ignored);
+        }
+        unmet
+    }
+
+    /// Returns what this state lacks. It must have been collected for the same expectation.
+    pub(super) fn unmet_of(&self, expect: &Expectation) -> Vec<String> {
+        let objects = expect.objects.iter().zip(&self.expected_objects);
+        let mut unmet =
+            Vec::from_iter(objects.flat_map(|(expected, found)| matching::unmet(expected, found)));
         for (name, is_absent) in expect.absent.iter().zip(&self.expected_absences) {
             if !is_absent {
                 unmet.push(format!(
@@ -234,15 +242,6 @@ impl Outcome {
                 unmet.push(format!("{object} did not fail permanently"));
             }
         }
-        for (object, why) in &self.failures {
-            if !expect.failures.contains(object) {
-                unmet.push(format!("{object} failed permanently: {why}"));
-            }
-        }
-        // Another failure may be the reason why a part had no effect.
-        if unmet.is_empty() {
-            unmet.clone_from(&self.ignored);
-        }
         unmet
     }
 }
@@ -272,66 +271,4 @@ pub(crate) fn refusals<'a>(notices: impl IntoIterator<Item = &'a Notice>) -> Vec
         reasons.push(format!("the Configurator does not run: {message}"));
     }
     reasons
-}
-
-fn kind_and_name(object: &Value) -> String {
-    let text = |pointer: &str| {
-        object
-            .pointer(pointer)
-            .and_then(Value::as_str)
-            .unwrap_or_default()
-    };
-    format!(
-        "{} {}/{}",
-        text("/kind"),
-        text("/metadata/namespace"),
-        text("/metadata/name")
-    )
-}
-
-/// Returns whether `found` has at least the fields of `expected`.
-pub(crate) fn has_fields(found: &Value, expected: &Value) -> bool {
-    mismatches(expected, found).is_empty()
-}
-
-/// Returns each path at which `found` does not match `expected`, with the difference.
-pub(crate) fn mismatches(expected: &Value, found: &Value) -> Vec<(String, String)> {
-    let mut paths = Vec::new();
-    collect_mismatches(expected, found, &mut String::new(), &mut paths);
-    paths
-}
-
-/// Collects the paths at which `found` does not match `expected`. Lists must have the same length.
-fn collect_mismatches(
-    expected: &Value,
-    found: &Value,
-    path: &mut String,
-    paths: &mut Vec<(String, String)>,
-) {
-    match (expected, found) {
-        (Value::Object(expected), Value::Object(found)) => {
-            for (name, expected) in expected {
-                let length = path.len();
-                path.push('.');
-                path.push_str(name);
-                match found.get(name) {
-                    Some(found) => collect_mismatches(expected, found, path, paths),
-                    None => paths.push((path.clone(), format!("is absent, not {expected}"))),
-                }
-                path.truncate(length);
-            }
-        }
-        (Value::Array(expected), Value::Array(found)) if expected.len() == found.len() => {
-            for (index, (expected, found)) in expected.iter().zip(found).enumerate() {
-                let length = path.len();
-                path.push_str(&format!("[{index}]"));
-                collect_mismatches(expected, found, path, paths);
-                path.truncate(length);
-            }
-        }
-        (expected, found) if expected == found => {}
-        // The reader turns `1.0` into `1`.
-        (expected, found) if found.is_f64() && expected.as_f64() == found.as_f64() => {}
-        (expected, found) => paths.push((path.clone(), format!("is {found}, not {expected}"))),
-    }
 }

@@ -10,6 +10,7 @@ mod inputs;
 mod pod_needs;
 pub(super) mod template;
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -181,6 +182,8 @@ struct World<'a> {
     /// The manifests of the Configurators under test.
     manifests: Vec<Value>,
     configurators: Vec<resource::Configurator>,
+    /// The file that declares them. The paths of all modules start at its folder.
+    declared_in: PathBuf,
     /// The other objects in their file.
     companions: Vec<Value>,
     /// The rules to add to each Configurator that the scenario applies.
@@ -192,6 +195,8 @@ struct World<'a> {
     ignored: Mutex<ignored::Ignored>,
     /// The CustomResourceDefinitions that the scenario has applied.
     definitions: Mutex<Vec<Value>>,
+    /// What the steps `expect` have missed so far.
+    unmet_steps: Mutex<Vec<String>>,
 }
 
 struct RunningHost {
@@ -209,7 +214,13 @@ impl<'a> World<'a> {
             self.apply(manifest).await?;
         }
         self.settle(&mut running).await?;
-        for step in &self.scenario.steps {
+        for (index, step) in self.scenario.steps.iter().enumerate() {
+            // It takes no time, and the golden file does not show it.
+            if let Step::Expect(expectation) = step {
+                self.check(expectation, &format!("step {}", index + 1))
+                    .await?;
+                continue;
+            }
             self.recorder.effects.lock().begin(Some(step));
             match step {
                 Step::Restart { while_stopped } => {
@@ -219,13 +230,13 @@ impl<'a> World<'a> {
             }
             self.settle(&mut running).await?;
         }
-        let outcome = self.outcome().await?;
+        let outcome = self.outcome(&self.scenario.expect).await?;
         let mut after_restart = None;
         if with_repeat_pass {
             self.faults.start_repeat_pass();
             running = self.restart(running, &[]).await?;
             self.settle(&mut running).await?;
-            after_restart = Some(self.outcome().await?);
+            after_restart = Some(self.outcome(&self.scenario.expect).await?);
         }
         running.stop.cancel();
         running.task.await?;
@@ -301,6 +312,8 @@ impl<'a> World<'a> {
             manifests,
             configurators,
             companions: declared.others,
+            declared_in: declared.file,
+            unmet_steps: Mutex::default(),
             pasted,
             converter,
             modules,

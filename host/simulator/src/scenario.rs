@@ -252,6 +252,8 @@ pub enum Step {
     /// Attempts a write that the API must refuse.
     #[serde(rename = "denied")]
     Refused(Box<Denial>),
+    /// Checks the state between two steps. Unlike at the end, other objects and members than the listed ones may have failed.
+    Expect(Box<Expectation>),
 }
 
 impl Step {
@@ -362,11 +364,12 @@ impl ObjectName {
     }
 }
 
-/// The expectations for the final state.
+/// The expectations for a state.
 #[derive(Debug, Clone, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Expectation {
-    /// Objects that must exist, with at least these fields.
+    /// Objects that must exist, with at least these fields. `null` means that a field is absent. Conditions match by their type. Without
+    /// a name, an item stands for all objects with its labels, and `count` says how many there are.
     #[serde(default)]
     pub objects: Vec<Value>,
     /// Objects that must not exist.

@@ -318,7 +318,7 @@ impl Watches {
                 SyncState::Unsupported => ("WatchUnsupported", "the resource does not support watches"),
                 SyncState::Starting => ("WatchStarting", "their watch is still listing"),
                 SyncState::Broken(_) => ("WatchFailed", "their watch has failed; the host retries"),
-                SyncState::Forbidden(_) => ("WatchForbidden", "the account may not list and watch them; set spec.cache, and apply the output of `configurator rbac --separate`"),
+                SyncState::Forbidden(_) => ("WatchForbidden", "the account may not list and watch them; apply the output of `configurator rbac --separate`"),
                 SyncState::OverBudget => ("OverBudget", "they do not fit into the cache; raise the host's setting read_cache_memory"),
             };
             let objects = watch.view.scope.widened(&watch.view.scope.key.namespace);

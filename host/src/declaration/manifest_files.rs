@@ -10,13 +10,14 @@ use configurator_yaml::limits::MAX_BYTES;
 const EXTENSIONS: [&str; 3] = ["yaml", "yml", "json"];
 /// The subfolders that belong to the usual layout of a module, next to its `configurator.yaml`.
 const MODULE_FOLDERS: [&str; 3] = ["tests", "testdata", "example"];
-/// The files of npm and TypeScript that have one of these extensions.
-const TOOL_FILES: [&str; 5] = [
+/// The files of npm and of type checkers that have one of these extensions.
+const TOOL_FILES: [&str; 6] = [
     "package.json",
     "package-lock.json",
     "pnpm-lock.yaml",
     "tsconfig.json",
     "jsconfig.json",
+    "pyrightconfig.json",
 ];
 /// The number of entries of a subfolder in which [`skip_warnings`] looks for a manifest.
 const MAX_SEARCHED_ENTRIES: usize = 1_000;

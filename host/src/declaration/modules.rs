@@ -3,7 +3,7 @@
 use configurator_core::configurator::Configurator;
 
 use super::{DeclarationError, invalid_field};
-use crate::resource::{ConfiguratorSpec, DeclaredModule, SourceSpec};
+use crate::resource::{ConfiguratorSpec, DeclaredModule, LanguageSpec, SourceSpec};
 
 const MAX_MODULES: usize = 16;
 
@@ -74,6 +74,17 @@ fn check_source(module: DeclaredModule<'_>) -> Result<(), DeclarationError> {
                 "a module needs one source: file, configMap, oci or source",
             ));
         }
+    }
+    if spec
+        .file
+        .as_deref()
+        .and_then(LanguageSpec::of_file)
+        .is_some()
+    {
+        return Err(invalid_field(
+            &format!("{path}.file"),
+            "a host cannot read a source file beside the manifest; apply the output of `configurator pack -f FILE`",
+        ));
     }
     if map.is_some() && spec.digest.is_none() {
         return Err(invalid_field(

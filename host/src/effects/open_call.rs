@@ -98,6 +98,9 @@ impl OpenCall {
     fn count(&self, span: &Span, outcome: &str, cost: CallCost) {
         span.record("outcome", outcome);
         self.series.call(outcome, cost.cpu_time, cost.log_dropped);
+        if cost.log_dropped > 0 {
+            tracing::warn!(target: "configurator::guest", parent: span, "the log has dropped {} lines of this call, which exceed its limits", cost.log_dropped);
+        }
     }
 }
 

@@ -128,7 +128,7 @@ impl PinnedModules {
         if let Some(module) = self.cached(digest) {
             return Ok(module);
         }
-        let module = RunModule::new(digest, self.load(digest).await?);
+        let module = self.load(digest).await?.for_runs();
         self.cache(&module);
         Ok(module)
     }

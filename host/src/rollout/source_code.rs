@@ -12,7 +12,7 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use kube::{Api, Client};
 use serde_json::Value;
 
-use crate::modules::source_code::{encode, text_in, text_in_manifest};
+use crate::modules::source_code::{encode_declared, text_in, text_in_manifest};
 use crate::objects;
 use crate::resource::{ConfiguratorSpec, SourceConfigMapSpec, SourceSpec};
 use crate::telemetry::report::reason::Reason;
@@ -74,7 +74,7 @@ impl SourceTexts {
             Some((_, text)) => text.as_deref().map_err(String::clone)?,
             None => source.inline.as_deref().unwrap_or_default(),
         };
-        Ok(encode(source.language, text))
+        Ok(encode_declared(source, text))
     }
 
     /// Returns a future that ends when a text differs from the one that was read. Returns `None` if there is no ConfigMap.

@@ -38,8 +38,7 @@ impl Version {
         parameters: Option<Document>,
     ) -> Self {
         Self {
-            handle: RunModule::new(&module.digest().to_string(), module.clone())
-                .with_parameters(parameters),
+            handle: module.clone().for_runs().with_parameters(parameters),
             module,
             inline,
         }

@@ -113,13 +113,14 @@ impl<'a> DriftEvents<'a> {
         }
         if starts_contention {
             self.metrics.contention_started();
-            let advice = match key.partition() {
+            let mut advice = String::from(match key.partition() {
                 None if super::is_chart(self.run) => {
                     "list the fields in `ignoredPaths` of an item of the parameter `rules`, or stop the other writer"
                 }
                 None => "list the fields in `ignored-paths` of the entry, or stop the other writer",
                 Some(_) => "stop the other writer, or remove the entry",
-            };
+            });
+            self.run.module().spelling().apply(&mut advice);
             emit_event(
                 "DriftContention",
                 format!(

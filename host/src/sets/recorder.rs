@@ -150,6 +150,13 @@ impl<'a> OutcomeRecorder<'a> {
             // A retrying member would delay the promotion that it waits for.
             set.attempts.remove(key);
         }
+        let mut message = refusal.explain(
+            key,
+            &self.redactor.redact(&verdict.failure.fault.message),
+            is_member,
+            super::is_chart(self.run),
+        );
+        self.run.module().spelling().apply(&mut message);
         Rejection {
             kind: match verdict.decision {
                 _ if refusal == Refusal::Immutable => RejectionKind::Immutable,
@@ -158,12 +165,7 @@ impl<'a> OutcomeRecorder<'a> {
                 | Decision::Park { after } => RejectionKind::RetryAt(now.after(after)),
                 Decision::Fail => RejectionKind::Permanent,
             },
-            message: refusal.explain(
-                key,
-                &self.redactor.redact(&verdict.failure.fault.message),
-                is_member,
-                super::is_chart(self.run),
-            ),
+            message,
         }
     }
 }

@@ -91,7 +91,7 @@ impl Refusal {
             (Self::Escalation, _) => {
                 return format!(
                     "it grants permissions that the Configurator's account lacks; to allow that, add {} to spec.capabilities.kubernetes, and apply the output of `configurator rbac --separate -f FILE`: {}",
-                    delegation::rule_for(key.namespace()),
+                    delegation::rule_for(key.group_kind().1, key.namespace()),
                     Self::Other.explain(key, message, is_member, is_chart)
                 );
             }
@@ -233,9 +233,12 @@ mod tests {
         let fault = Fault::new(FaultKind::ResourcePermission, message).with_status(403);
         let text = Refusal::of(&fault).explain(&key(), message, false, false);
         assert!(
-            text.contains(r#"[bind, escalate], namespaces: ["shop"]"#) && text.ends_with(message),
+            text.contains(r#"[bind], names: [ITS-ROLE], namespaces: ["shop"]"#)
+                && text.ends_with(message),
             "{text}"
         );
+        assert!(!delegation::rule_for("RoleBinding", "shop").contains("escalate"));
+        assert!(!delegation::rule_for("Role", "shop").contains("clusterroles"));
     }
 
     proptest! {

@@ -143,10 +143,9 @@ impl<'a> SetRun<'a> {
     }
 
     fn failure(&self, fault: Fault) -> Failure {
-        let fault = Fault {
-            message: self.context.redactor.redact(&fault.message),
-            ..fault
-        };
+        let mut message = self.context.redactor.redact(&fault.message);
+        self.context.run.module().spelling().apply(&mut message);
+        let fault = Fault { message, ..fault };
         restart_instead_of_resend(Failure::of_request("desired", fault))
     }
 }

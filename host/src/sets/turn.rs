@@ -259,6 +259,10 @@ impl<'a> Attempt<'a> {
 
     /// Adds the owner, the revisions and the conditions to a status, and reports a new request for a confirmation.
     fn complete(&self, set: &LiveSet, status: &mut ObjectSetStatus) {
+        let reasons = status.members.iter_mut().map(|member| &mut member.reason);
+        for message in reasons.chain([&mut status.waiting_for]) {
+            self.run.module().spelling().apply(message);
+        }
         self.events.report_unconfirmed(set, status);
         let is_rejected = |key| {
             set.members

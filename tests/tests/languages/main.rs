@@ -20,6 +20,7 @@ mod python_source;
 mod scenarios;
 mod secure_random;
 mod short_form;
+mod source_files;
 mod templates;
 mod transcript;
 mod tutorials;

@@ -1726,7 +1726,7 @@ spec:
                   message: phase names must be unique
                   rule: self.phases.all(p, self.phases.exists_one(q, q.name == p.name))
               manages:
-                description: "The kinds of the objects that the handler returns. This field or `reads` selects the short form: the host calls `reconcile`, keeps its set, follows its reads, prefers finalizers, and leaves the members when you delete the Configurator. An explicit field wins."
+                description: "The kinds of the objects that the handler returns. This field, `patches` or `reads` selects the short form: the host calls `reconcile`, keeps its set, follows its reads, prefers finalizers, and leaves the members when you delete the Configurator. An explicit field wins."
                 items:
                   description: Objects of one kind.
                   properties:
@@ -1797,7 +1797,9 @@ spec:
                     pattern: ^sha256:[0-9a-f]{64}$
                     type: string
                   file:
-                    description: A file in one of the host's module folders.
+                    description: |-
+                      A file in one of the host's module folders. The commands also take a `.py` or `.js` file beside the manifest, which
+                      `configurator pack` turns into `source`.
                     nullable: true
                     type: string
                   javascript:
@@ -1985,6 +1987,14 @@ spec:
                         - javascript
                         - python
                         type: string
+                      name:
+                        description: >-
+                          The name of the file that the text comes from, such as `handler.py`. Errors
+                          have this name instead of `source.py` or `source.js`.
+                        maxLength: 255
+                        nullable: true
+                        pattern: ^[^/:]+\.(py|m?js)$
+                        type: string
                     required:
                     - language
                     type: object
@@ -1997,6 +2007,10 @@ spec:
                   rule: "[has(self.file), has(self.configMap), has(self.oci), has(self.source), has(self.python), has(self.javascript)].exists_one(named, named)"
                 - message: a module in a ConfigMap needs a digest
                   rule: "!has(self.configMap) || has(self.digest)"
+                - message: >-
+                    a cluster cannot read a source file beside the manifest; apply the output of
+                    `configurator pack -f FILE`
+                  rule: "!has(self.file) || !(self.file.endsWith('.py') || self.file.endsWith('.js') || self.file.endsWith('.mjs'))"
               modules:
                 additionalProperties:
                   description: >-
@@ -2030,7 +2044,9 @@ spec:
                       pattern: ^sha256:[0-9a-f]{64}$
                       type: string
                     file:
-                      description: A file in one of the host's module folders.
+                      description: |-
+                        A file in one of the host's module folders. The commands also take a `.py` or `.js` file beside the manifest, which
+                        `configurator pack` turns into `source`.
                       nullable: true
                       type: string
                     javascript:
@@ -2218,6 +2234,14 @@ spec:
                           - javascript
                           - python
                           type: string
+                        name:
+                          description: >-
+                            The name of the file that the text comes from, such as `handler.py`. Errors
+                            have this name instead of `source.py` or `source.js`.
+                          maxLength: 255
+                          nullable: true
+                          pattern: ^[^/:]+\.(py|m?js)$
+                          type: string
                       required:
                       - language
                       type: object
@@ -2230,6 +2254,10 @@ spec:
                     rule: "[has(self.file), has(self.configMap), has(self.oci), has(self.source), has(self.python), has(self.javascript)].exists_one(named, named)"
                   - message: a module in a ConfigMap needs a digest
                     rule: "!has(self.configMap) || has(self.digest)"
+                  - message: >-
+                      a cluster cannot read a source file beside the manifest; apply the output of
+                      `configurator pack -f FILE`
+                    rule: "!has(self.file) || !(self.file.endsWith('.py') || self.file.endsWith('.js') || self.file.endsWith('.mjs'))"
                 description: |-
                   Additional modules for pipeline steps, by name. You can name at most 16 modules. They share the Configurator's capabilities and
                   limits, and cannot have a canary.
@@ -2312,6 +2340,48 @@ spec:
                   - message: must have either a configMap or a secret
                     rule: has(self.configMap) != has(self.secret)
                 maxItems: 16
+                type: array
+              patches:
+                description: The kinds that the handler reads and patches. See `manages`.
+                items:
+                  description: Objects of one kind.
+                  properties:
+                    apiVersion:
+                      description: The API version, such as `apps/v1`.
+                      minLength: 1
+                      type: string
+                    kind:
+                      description: The kind, such as `Deployment`.
+                      minLength: 1
+                      type: string
+                    names:
+                      description: |-
+                        Names of objects. `*` matches any number of characters. Defaults to all. A cluster-scoped kind needs this field, or
+                        `namespaces: ["*"]`.
+                      items:
+                        type: string
+                      minItems: 1
+                      nullable: true
+                      type: array
+                    namespaces:
+                      description: |-
+                        Namespaces. `*` matches any number of characters. Defaults to the namespace of the watched object, or to the watched Namespace. A
+                        cluster-scoped custom kind needs `["*"]`.
+                      items:
+                        type: string
+                      minItems: 1
+                      nullable: true
+                      type: array
+                    plural:
+                      description: The plural of the kind. Set it only if it is irregular.
+                      minLength: 1
+                      nullable: true
+                      type: string
+                  required:
+                  - apiVersion
+                  - kind
+                  type: object
+                maxItems: 256
                 type: array
               reads:
                 description: The kinds that the handler reads. See `manages`.
@@ -2957,8 +3027,10 @@ spec:
             - watch
             type: object
             x-kubernetes-validations:
-            - message: must have either a chain or a machine, or only webhooks
-              rule: "has(self.chain) ? !has(self.machine) : has(self.machine) || has(self.webhooks) || has(self.manages) || has(self.reads)"
+            - message: >-
+                must have either a chain or a machine, or only webhooks; the short form needs a
+                list under manages, patches or reads, which may be []
+              rule: "has(self.chain) ? !has(self.machine) : has(self.machine) || has(self.webhooks) || has(self.manages) || has(self.patches) || has(self.reads)"
             - fieldPath: .deletion.by
               message: "the host never places a finalizer on Pods, Nodes or Namespaces: use deletion.by: Ledger"
               rule: "!has(self.deletion) || !has(self.deletion.by) || self.deletion.by != 'Finalizer' || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])"
@@ -5614,7 +5686,7 @@ spec:
                   message: phase names must be unique
                   rule: self.phases.all(p, self.phases.exists_one(q, q.name == p.name))
               manages:
-                description: "The kinds of the objects that the handler returns. This field or `reads` selects the short form: the host calls `reconcile`, keeps its set, follows its reads, prefers finalizers, and leaves the members when you delete the Configurator. An explicit field wins."
+                description: "The kinds of the objects that the handler returns. This field, `patches` or `reads` selects the short form: the host calls `reconcile`, keeps its set, follows its reads, prefers finalizers, and leaves the members when you delete the Configurator. An explicit field wins."
                 items:
                   description: Objects of one kind.
                   properties:
@@ -5685,7 +5757,9 @@ spec:
                     pattern: ^sha256:[0-9a-f]{64}$
                     type: string
                   file:
-                    description: A file in one of the host's module folders.
+                    description: |-
+                      A file in one of the host's module folders. The commands also take a `.py` or `.js` file beside the manifest, which
+                      `configurator pack` turns into `source`.
                     nullable: true
                     type: string
                   javascript:
@@ -5873,6 +5947,14 @@ spec:
                         - javascript
                         - python
                         type: string
+                      name:
+                        description: >-
+                          The name of the file that the text comes from, such as `handler.py`. Errors
+                          have this name instead of `source.py` or `source.js`.
+                        maxLength: 255
+                        nullable: true
+                        pattern: ^[^/:]+\.(py|m?js)$
+                        type: string
                     required:
                     - language
                     type: object
@@ -5885,6 +5967,10 @@ spec:
                   rule: "[has(self.file), has(self.configMap), has(self.oci), has(self.source), has(self.python), has(self.javascript)].exists_one(named, named)"
                 - message: a module in a ConfigMap needs a digest
                   rule: "!has(self.configMap) || has(self.digest)"
+                - message: >-
+                    a cluster cannot read a source file beside the manifest; apply the output of
+                    `configurator pack -f FILE`
+                  rule: "!has(self.file) || !(self.file.endsWith('.py') || self.file.endsWith('.js') || self.file.endsWith('.mjs'))"
               modules:
                 additionalProperties:
                   description: >-
@@ -5918,7 +6004,9 @@ spec:
                       pattern: ^sha256:[0-9a-f]{64}$
                       type: string
                     file:
-                      description: A file in one of the host's module folders.
+                      description: |-
+                        A file in one of the host's module folders. The commands also take a `.py` or `.js` file beside the manifest, which
+                        `configurator pack` turns into `source`.
                       nullable: true
                       type: string
                     javascript:
@@ -6106,6 +6194,14 @@ spec:
                           - javascript
                           - python
                           type: string
+                        name:
+                          description: >-
+                            The name of the file that the text comes from, such as `handler.py`. Errors
+                            have this name instead of `source.py` or `source.js`.
+                          maxLength: 255
+                          nullable: true
+                          pattern: ^[^/:]+\.(py|m?js)$
+                          type: string
                       required:
                       - language
                       type: object
@@ -6118,6 +6214,10 @@ spec:
                     rule: "[has(self.file), has(self.configMap), has(self.oci), has(self.source), has(self.python), has(self.javascript)].exists_one(named, named)"
                   - message: a module in a ConfigMap needs a digest
                     rule: "!has(self.configMap) || has(self.digest)"
+                  - message: >-
+                      a cluster cannot read a source file beside the manifest; apply the output of
+                      `configurator pack -f FILE`
+                    rule: "!has(self.file) || !(self.file.endsWith('.py') || self.file.endsWith('.js') || self.file.endsWith('.mjs'))"
                 description: |-
                   Additional modules for pipeline steps, by name. You can name at most 16 modules. They share the Configurator's capabilities and
                   limits, and cannot have a canary.
@@ -6200,6 +6300,48 @@ spec:
                   - message: must have either a configMap or a secret
                     rule: has(self.configMap) != has(self.secret)
                 maxItems: 16
+                type: array
+              patches:
+                description: The kinds that the handler reads and patches. See `manages`.
+                items:
+                  description: Objects of one kind.
+                  properties:
+                    apiVersion:
+                      description: The API version, such as `apps/v1`.
+                      minLength: 1
+                      type: string
+                    kind:
+                      description: The kind, such as `Deployment`.
+                      minLength: 1
+                      type: string
+                    names:
+                      description: |-
+                        Names of objects. `*` matches any number of characters. Defaults to all. A cluster-scoped kind needs this field, or
+                        `namespaces: ["*"]`.
+                      items:
+                        type: string
+                      minItems: 1
+                      nullable: true
+                      type: array
+                    namespaces:
+                      description: |-
+                        Namespaces. `*` matches any number of characters. Defaults to the namespace of the watched object, or to the watched Namespace. A
+                        cluster-scoped custom kind needs `["*"]`.
+                      items:
+                        type: string
+                      minItems: 1
+                      nullable: true
+                      type: array
+                    plural:
+                      description: The plural of the kind. Set it only if it is irregular.
+                      minLength: 1
+                      nullable: true
+                      type: string
+                  required:
+                  - apiVersion
+                  - kind
+                  type: object
+                maxItems: 256
                 type: array
               reads:
                 description: The kinds that the handler reads. See `manages`.
@@ -6845,8 +6987,10 @@ spec:
             - watch
             type: object
             x-kubernetes-validations:
-            - message: must have either a chain or a machine, or only webhooks
-              rule: "has(self.chain) ? !has(self.machine) : has(self.machine) || has(self.webhooks) || has(self.manages) || has(self.reads)"
+            - message: >-
+                must have either a chain or a machine, or only webhooks; the short form needs a
+                list under manages, patches or reads, which may be []
+              rule: "has(self.chain) ? !has(self.machine) : has(self.machine) || has(self.webhooks) || has(self.manages) || has(self.patches) || has(self.reads)"
             - fieldPath: .deletion.by
               message: "the host never places a finalizer on Pods, Nodes or Namespaces: use deletion.by: Ledger"
               rule: "!has(self.deletion) || !has(self.deletion.by) || self.deletion.by != 'Finalizer' || !(self.watch.apiVersion == 'v1' && self.watch.kind in ['Pod', 'Node', 'Namespace'])"

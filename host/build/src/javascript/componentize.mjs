@@ -105,7 +105,8 @@ __handler = component(handlers, ${PLACE_OF});`;
 async function interpreterEntry() {
   const { exports } = JSON.parse(await readFile(path.join(folder, 'sdk/package.json'), 'utf8'));
   const names = [...Object.keys(exports).map((subpath) => path.posix.join(SDK, subpath)), 'yaml'].map((name) => JSON.stringify(name));
-  return `${names.map((name, index) => `import * as sdk${index} from ${name};`).join('')}
+  const files = names.with(-1, JSON.stringify('./kubectl-yaml.js'));
+  return `${files.map((file, index) => `import * as sdk${index} from ${file};`).join('')}
 import interpreter from ${JSON.stringify(main)};
 const modules = { ${names.map((name, index) => `${name}: sdk${index}`)} };
 ({ handler: __handler, program: __program } = interpreter(modules, __asyncHelpers(), ${LOG}));`;

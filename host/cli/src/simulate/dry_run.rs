@@ -9,12 +9,15 @@ use k8s_openapi::api::authorization::v1::{
     ResourceAttributes, SelfSubjectAccessReview, SelfSubjectAccessReviewSpec,
 };
 use kube::Client;
-use kube::api::{Api, ApiResource, DynamicObject, PostParams};
+use kube::api::{Api, ApiResource, DynamicObject, PatchParams, PostParams};
 use kube::discovery::Scope;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
 use crate::connection::{ConnectionArgs, NamespaceArgs};
+
+/// The text with which a server refuses an apply that does not fit its schema.
+const UNTYPED: &str = "failed to create typed patch object";
 
 /// What a scenario has written.
 #[derive(Default)]
@@ -76,12 +79,12 @@ impl Judge {
                     text(&object, "/metadata/namespace"),
                     self.client.default_namespace(),
                 );
-                let mut verdict = self.runtime.block_on(self.create(&object, own))?;
+                let mut verdict = self.runtime.block_on(self.send(&object, own))?;
                 if matches!(verdict, Verdict::NoNamespace) {
                     gaps.insert(format!(
                         "the quotas and policies of the namespace {own}, which the cluster lacks; the namespace {other} stood in"
                     ));
-                    verdict = self.runtime.block_on(self.create(&object, other))?;
+                    verdict = self.runtime.block_on(self.send(&object, other))?;
                 }
                 match verdict {
                     Verdict::Accepted => accepted += 1,
@@ -113,12 +116,14 @@ impl Judge {
         })
     }
 
-    async fn create(&self, object: &Value, namespace: &str) -> Result<Verdict> {
+    async fn send(&self, object: &Value, namespace: &str) -> Result<Verdict> {
         let (version, kind) = (text(object, "/apiVersion"), text(object, "/kind"));
         let group = configurator_core::request::group_of(version);
-        let Some((mut resource, capabilities)) =
-            objects::preferred_kind(&self.client, group, kind).await?
-        else {
+        let found = match objects::preferred_kind(&self.client, group, kind).await {
+            Err(error) if objects::is_missing(&error) => None,
+            found => found?,
+        };
+        let Some((mut resource, capabilities)) = found else {
             return Ok(Verdict::Unchecked(
                 "the cluster lacks its CustomResourceDefinition".to_owned(),
             ));
@@ -136,17 +141,9 @@ impl Judge {
         };
         let mut body: DynamicObject = serde_json::from_value(object.clone())?;
         body.metadata.namespace = (!namespace.is_empty()).then(|| namespace.to_owned());
-        let dry_run = PostParams {
-            dry_run: true,
-            field_manager: None,
-        };
         let api = objects::api_for(self.client.clone(), &resource, namespace);
-        let status = match api.create(&dry_run, &body).await {
-            Ok(_) => return Ok(Verdict::Accepted),
-            // The server looks for an object with the same name last.
-            Err(error) if Race::of(&error, &resource.plural) == Some(Race::Created) => {
-                return Ok(Verdict::Accepted);
-            }
+        let status = match write(&api, &body, &resource).await {
+            Ok(()) => return Ok(Verdict::Accepted),
             Err(kube::Error::Api(status)) => status,
             Err(error) => {
                 return Err(error).context("the cluster for the dry runs does not answer");
@@ -158,9 +155,15 @@ impl Judge {
             .is_some_and(|details| details.kind == "namespaces");
         Ok(match status.code {
             404 if lacks_namespace => Verdict::NoNamespace,
-            403 if !self.may_create(&resource, namespace).await? => {
+            403 if !self.may("create", &resource, namespace).await? => {
                 Verdict::Unchecked("you may not create it, which a dry run needs".to_owned())
             }
+            403 if body.metadata.name.is_some()
+                && !self.may("patch", &resource, namespace).await? =>
+            {
+                Verdict::Unchecked("you may not patch it, which a dry run needs".to_owned())
+            }
+            500 if status.message.contains(UNTYPED) => Verdict::Refused(status.message),
             400..=499 if !matches!(status.code, 401 | 408 | 429) => {
                 Verdict::Refused(status.message)
             }
@@ -168,12 +171,12 @@ impl Judge {
         })
     }
 
-    async fn may_create(&self, resource: &ApiResource, namespace: &str) -> Result<bool> {
+    async fn may(&self, verb: &str, resource: &ApiResource, namespace: &str) -> Result<bool> {
         let attributes = ResourceAttributes {
             group: Some(resource.group.clone()),
             resource: Some(resource.plural.clone()),
             namespace: Some(namespace.to_owned()),
-            verb: Some("create".to_owned()),
+            verb: Some(verb.to_owned()),
             ..ResourceAttributes::default()
         };
         let review = SelfSubjectAccessReview {
@@ -186,6 +189,31 @@ impl Judge {
         let api: Api<SelfSubjectAccessReview> = Api::all(self.client.clone());
         let answer = api.create(&PostParams::default(), &review).await?;
         Ok(answer.status.is_some_and(|status| status.allowed))
+    }
+}
+
+/// Applies an object as the host would. A controller creates a Pod, which has no name.
+async fn write(
+    api: &Api<DynamicObject>,
+    body: &DynamicObject,
+    resource: &ApiResource,
+) -> kube::Result<()> {
+    if let Some(name) = &body.metadata.name {
+        let params = PatchParams::apply("configurator").force().dry_run();
+        match api.patch(name, &params, &objects::apply_patch(body)).await {
+            // The cluster may have another object of this name, whose fields cannot change. A creation shows that.
+            Err(kube::Error::Api(status)) if status.code == 422 => {}
+            applied => return applied.map(drop),
+        }
+    }
+    let dry_run = PostParams {
+        dry_run: true,
+        field_manager: None,
+    };
+    match api.create(&dry_run, body).await {
+        // The server looks for an object with the same name last.
+        Err(error) if Race::of(&error, &resource.plural) == Some(Race::Created) => Ok(()),
+        created => created.map(drop),
     }
 }
 

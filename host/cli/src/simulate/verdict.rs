@@ -22,7 +22,7 @@ pub(super) struct Mode {
     /// Also update the golden file of a scenario in which a handler throws an exception or crashes.
     #[arg(long, requires = "update")]
     accept_exceptions: bool,
-    /// Show whole diffs and stack traces.
+    /// Show whole diffs and stack traces, and more of what a handler printed.
     #[arg(long)]
     full: bool,
 }
@@ -50,7 +50,8 @@ impl Verdict {
         mode: Mode,
     ) -> anyhow::Result<Self> {
         let golden = GoldenFile::of(scenario)?;
-        let (played, logged) = stack_trace::capture(|| diagnosis::examine(simulator, scenario));
+        let (played, logged, printed) =
+            stack_trace::capture(|| diagnosis::examine(simulator, scenario));
         let outcome = played.outcome.as_ref();
         let rejections = outcome
             .map(|outcome| Rejections::of(outcome, scenario, &golden))
@@ -93,7 +94,7 @@ impl Verdict {
 
         let error = NewError::worst(&played.failed_calls, &logged, scenario, &golden);
         // The replays log nothing.
-        let ((missing, remaining), _) = stack_trace::capture(|| {
+        let ((missing, remaining), ..) = stack_trace::capture(|| {
             diagnosis::missing_rules(simulator, scenario, &golden, &played)
         });
         let mut causes = Vec::from_iter(error.iter().map(|error| error.describe(mode)));
@@ -161,6 +162,11 @@ impl Verdict {
             _ if verdict.can_update => failures.push(format!("{} does not exist; create it with --update", scenario.golden_file().display())),
 _ => failures.push(format!("{} does not exist yet", scenario.golden_file().display())),
         }
+        failures.extend(
+            printed
+                .describe(mode.full)
+                .map(|text| mode.bounded(&text, usize::MAX)),
+        );
         Ok(Self {
             failures,
             missing,

@@ -151,6 +151,10 @@ pub fn schema_errors(schema: &Schema, object: &mut Value) -> Vec<String> {
     {
         return vec![error.to_string()];
     }
+    // A server reads an empty `labels:` as none.
+    if let Some(Value::Object(metadata)) = object.get_mut("metadata") {
+        metadata.retain(|_, value| !value.is_null());
+    }
     let mut errors: Vec<String> = unknown_fields(schema, object);
     schema.default(object);
     errors.extend(
@@ -170,7 +174,13 @@ pub fn schema_errors(schema: &Schema, object: &mut Value) -> Vec<String> {
 
 fn unknown_fields(schema: &Schema, object: &mut Value) -> Vec<String> {
     let paths = schema.prune(object).into_iter();
-    paths.map(|path| format!("{path}: unknown field")).collect()
+    let describe = |path| match format!("{path}") {
+        path if path.ends_with(".isBatch") => {
+            format!("{path}: unknown field; write spec.chain.batch")
+        }
+        path => format!("{path}: unknown field"),
+    };
+    paths.map(describe).collect()
 }
 
 /// Replaces the pattern of a duration or a size with its description.

@@ -108,7 +108,8 @@ impl Run {
     }
 
     /// Fails the run permanently because the host can never execute the output. The host has sent no part of it.
-    pub fn refuse_output(&mut self, fault: Fault) -> Step {
+    pub fn refuse_output(&mut self, mut fault: Fault) -> Step {
+        self.module.spelling().apply(&mut fault.message);
         self.handle_failure(handler_failure(fault, Reaction::Fail))
     }
 

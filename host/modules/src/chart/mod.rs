@@ -34,6 +34,13 @@ pub fn read(path: &Path) -> Result<ModuleBytes, SourceError> {
     })
 }
 
+/// Returns whether all links of a chart's folder lead into these folders.
+#[doc(hidden)]
+#[must_use]
+pub fn stays_within(path: &Path, roots: &[PathBuf]) -> bool {
+    Listing::of(path, roots).is_ok()
+}
+
 /// Returns the archive of the listed files, or `None` if the folder has changed since the listing.
 pub(crate) fn pack(listing: &Listing) -> Result<Option<ModuleBytes>, SourceError> {
     let archive = archive(listing);

@@ -43,9 +43,10 @@ fn add_short_form(fields: &mut Value) {
         .retain(|name, _| !matches!(&**name, "$schema" | "title"));
     let list = |description: &str| json!({"description": description, "type": "array", "maxItems": 256, "items": kind});
     fields["manages"] = list(
-        "The kinds of the objects that the handler returns. This field or `reads` selects the short form: the host calls `reconcile`, keeps \
+        "The kinds of the objects that the handler returns. This field, `patches` or `reads` selects the short form: the host calls `reconcile`, keeps \
          its set, follows its reads, prefers finalizers, and leaves the members when you delete the Configurator. An explicit field wins.",
     );
+    fields["patches"] = list("The kinds that the handler reads and patches. See `manages`.");
     fields["reads"] = list("The kinds that the handler reads. See `manages`.");
     for pointer in ["/module", "/modules/additionalProperties"] {
         for language in LANGUAGES {

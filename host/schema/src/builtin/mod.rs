@@ -21,6 +21,7 @@ mod lists;
 mod pod_defaults;
 mod pod_rules;
 mod rules;
+mod update_rules;
 mod workload_rules;
 
 pub use defaults::builtin_defaults;

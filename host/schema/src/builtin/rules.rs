@@ -116,6 +116,9 @@ pub fn builtin_validate(
         }
         _ => {}
     }
+    if let Some(old) = old {
+        super::update_rules::validate(&mut report, (group, kind), object, old);
+    }
     // An object that the server has stored before a rule existed must still lose its finalizers.
     if old_spec != Some(spec) {
         report.table(field_tables::of_kind(group, kind), object, "");
@@ -478,28 +481,6 @@ impl Report {
         }
         if old != Some(spec) {
             self.table(field_tables::CLAIM, spec, path);
-        }
-        if let Some(old) = old {
-            let immutable_part = |s: &Value| {
-                let mut s = s.clone();
-                if let Value::Object(map) = &mut s {
-                    // Ignore the fields that may change or that a controller sets when it binds the claim.
-                    for name in ["resources", "volumeAttributesClassName"] {
-                        map.remove(name);
-                    }
-                    if text(old, "volumeName").is_empty() {
-                        map.remove("volumeName");
-                    }
-                    if old.get("storageClassName").is_none() {
-                        map.remove("storageClassName");
-                    }
-                }
-                s
-            };
-            if immutable_part(spec) != immutable_part(old) {
-                let detail = "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims";
-                self.errors.push(FieldError::forbidden("spec", detail));
-            }
         }
     }
 

@@ -50,7 +50,7 @@ impl World<'_> {
                     }
                     None => source.inline.clone()?,
                 };
-                source_code::encode(source.language, &text)
+                source_code::encode_declared(source, &text)
             }
             None => {
                 self.modules

@@ -13,13 +13,14 @@ use configurator_host::sinks::configstore::{ConfigStore as _, is_host_key};
 use configurator_host::sinks::secretstore::is_host_secret;
 use k8s_openapi::api::core::v1::ServiceAccount;
 use k8s_openapi::api::events::v1::Event;
-use kube::api::{Api, ApiResource, ListParams};
+use kube::api::{Api, ApiResource, DynamicObject, ListParams, TypeMeta};
 use serde_json::Value;
 
 use super::{BoxError, World};
+use crate::matching;
 use crate::outcome::{Outcome, refusals};
 use crate::rejections::RejectedMember;
-use crate::scenario::ObjectName;
+use crate::scenario::{Expectation, ObjectName};
 
 /// The reasons of the Events that only a scenario with `recovery` records.
 const DIAGNOSTIC_REASONS: [&str; 5] = [
@@ -31,8 +32,17 @@ const DIAGNOSTIC_REASONS: [&str; 5] = [
 ];
 
 impl World<'_> {
-    /// Collects the final state.
-    pub(super) async fn outcome(&self) -> Result<Outcome, BoxError> {
+    /// Notes what a step `expect` misses. After an injected fault, the state between two steps may differ.
+    pub(super) async fn check(&self, expect: &Expectation, place: &str) -> Result<(), BoxError> {
+        if !self.has_injected_faults {
+            let unmet = self.outcome(expect).await?.unmet_of(expect).into_iter();
+            (self.unmet_steps.lock()).extend(unmet.map(|text| format!("{place}: {text}")));
+        }
+        Ok(())
+    }
+
+    /// Collects the current state, with the objects that `expect` names.
+    pub(super) async fn outcome(&self, expect: &Expectation) -> Result<Outcome, BoxError> {
         let seen = self.recorder.seen();
         let mut objects = Vec::new();
         for (key, kind) in &seen.objects {
@@ -70,11 +80,11 @@ impl World<'_> {
         let mut keys = self.config.scan("").await?;
         keys.retain(|(key, _)| !is_host_key(key));
         let mut present = Vec::new();
-        for object in &self.scenario.expect.objects {
-            present.push(self.find(object).await?);
+        for object in &expect.objects {
+            present.push(self.candidates(object).await?);
         }
         let mut absent = Vec::new();
-        for name in &self.scenario.expect.absent {
+        for name in &expect.absent {
             absent.push(self.api(name).await?.get_opt(&name.name).await?.is_none());
         }
         let events: Api<Event> = Api::all(self.client.clone());
@@ -109,6 +119,10 @@ impl World<'_> {
             .partition(|_| self.is_short);
         warnings.extend(self.recorder.unfollowed.lock().iter().cloned());
         warnings.extend(self.unmet_pod_needs().await?);
+        for (expected, found) in expect.objects.iter().zip(&present) {
+            warnings.extend(matching::open_maps(expected, found));
+        }
+        let unmet_steps = self.unmet_steps.lock().clone();
         let accounts: Api<ServiceAccount> = Api::all(self.client.clone());
         let accounts = accounts.list(&ListParams::default()).await?;
         let sent = [self.definitions.lock().clone(), self.faults.members.all()].concat();
@@ -149,6 +163,7 @@ impl World<'_> {
             notices: seen.notices.into_iter().map(|(_, notice)| notice).collect(),
             expected_objects: present,
             expected_absences: absent,
+            unmet_steps,
         })
     }
 
@@ -239,6 +254,25 @@ impl World<'_> {
         let mut object = without_server_metadata(serde_json::to_value(found)?);
         marks::remove(&mut object);
         Ok(Some(object))
+    }
+
+    /// Returns the object with the name of an expected one, or else all of its kind in its namespace.
+    async fn candidates(&self, expected: &Value) -> Result<Vec<Value>, BoxError> {
+        let name = ObjectName::of(expected);
+        if !name.name.is_empty() {
+            return Ok(Vec::from_iter(self.find(expected).await?));
+        }
+        let listed = self.api(&name).await?.list(&ListParams::default()).await?;
+        // The items of a list may lack their kind.
+        let types = TypeMeta {
+            api_version: name.api_version,
+            kind: name.kind,
+        };
+        let typed = |mut object: DynamicObject| {
+            object.types = Some(types.clone());
+            Ok(serde_json::to_value(object)?)
+        };
+        listed.items.into_iter().map(typed).collect()
     }
 
     pub(super) async fn find(&self, object: &Value) -> Result<Option<Value>, BoxError> {

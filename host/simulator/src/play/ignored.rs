@@ -12,7 +12,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::{BoxError, World};
-use crate::outcome::mismatches;
+use crate::matching::mismatches;
 use crate::scenario::{ObjectName, ScriptedReview};
 
 /// What the steps have shown so far.

@@ -94,6 +94,7 @@ impl World<'_> {
                 tokio::time::sleep((*span).into()).await;
                 Ok(())
             }
+            Step::Expect(expectation) => self.check(expectation, "while the host is stopped").await,
             Step::Restart { .. } => {
                 Err("cannot restart the host, because it is not running".into())
             }
@@ -105,7 +106,7 @@ impl World<'_> {
         if document.is_null() {
             return Err("an object of the scenario is empty; check its indentation".into());
         }
-        for object in configurator_yaml::list::objects(document.clone()) {
+        for object in files::with_sources(document.clone(), &self.declared_in)? {
             self.apply(&self.converter.object(object)?).await?;
         }
         Ok(())

@@ -88,10 +88,7 @@ impl ModuleLoader<'_> {
                 .compile(declared, fetched.bytes, &spec.display_name())
                 .await
                 .map_err(with_key)?;
-            additional.insert(
-                key.clone(),
-                RunModule::new(&module.digest().to_string(), module),
-            );
+            additional.insert(key.clone(), module.for_runs());
         }
         Ok(LoadedModules {
             main,

@@ -1,6 +1,5 @@
 //! Loads a Configurator for a preview. This publishes nothing, records nothing and uses no quota.
 
-use configurator_core::module::RunModule;
 use configurator_guest::bytes::ModuleBytes;
 use kube::ResourceExt as _;
 use kube::core::Selector;
@@ -100,7 +99,7 @@ pub(crate) async fn load(
             .await?,
         configurator: for_plans(configurator),
         ceiling: policy.ceiling.clone(),
-        module: RunModule::new(&modules.main.digest().to_string(), modules.main),
+        module: modules.main.for_runs(),
         resource,
         is_namespaced: watched.is_namespaced,
     })

@@ -11,12 +11,18 @@ pub(super) fn verb_of(group: &str, resource: &str, subresource: &str) -> Option<
         .find(|verb| is_role && *verb == subresource)
 }
 
-/// Returns the capability that allows any role or binding in a namespace, or in the cluster if the namespace is empty.
-pub(crate) fn rule_for(namespace: &str) -> String {
+/// Returns the narrowest capability that allows a role or a binding of this kind. The namespace is empty for a cluster-scoped one.
+pub(crate) fn rule_for(kind: &str, namespace: &str) -> String {
     let namespace = if namespace.is_empty() { "*" } else { namespace };
-    format!(
-        "{{apiGroups: [{GROUP}], resources: [roles, clusterroles], subresources: [bind, escalate], namespaces: [{namespace:?}], verbs: [create]}}"
-    )
+    let grant = match kind {
+        "Role" => "resources: [roles], subresources: [escalate]",
+        "ClusterRole" => "resources: [clusterroles], subresources: [escalate]",
+        "RoleBinding" => {
+            "resources: [roles, clusterroles], subresources: [bind], names: [ITS-ROLE]"
+        }
+        _ => "resources: [clusterroles], subresources: [bind], names: [ITS-ROLE]",
+    };
+    format!("{{apiGroups: [{GROUP}], {grant}, namespaces: [{namespace:?}], verbs: [create]}}")
 }
 
 #[cfg(test)]

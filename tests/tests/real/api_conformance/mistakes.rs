@@ -1,4 +1,4 @@
-//! Mistypes each field of valid manifests, and compares the verdicts of both servers.
+//! Mistypes each field of valid manifests, and compares the verdicts of both servers: on a creation, and on an update.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -86,6 +86,72 @@ async fn nine_of_ten_mistakes_are_refused_and_no_valid_object() -> Result<()> {
         }
     }
     ensure!(failures.is_empty(), "{}", failures.join("\n"));
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn both_servers_refuse_the_same_updates() -> Result<()> {
+    let mut manifests = parse(include_bytes!("mistakes.yaml"))?;
+    manifests.extend(parse(include_bytes!("updates.yaml"))?);
+    manifests.retain(|one| one["kind"] != "CustomResourceDefinition");
+    let (_plane, servers) = Servers::start().await?;
+    let (mut refused, mut failures) = (BTreeSet::new(), Vec::new());
+    for (index, mut manifest) in manifests.into_iter().enumerate() {
+        let own = match text(&manifest, "/kind") {
+            "StorageClass" => text(&manifest, "/metadata/name").to_owned(),
+            _ => format!("update-{index}"),
+        };
+        manifest["metadata"] = json!({"name": own});
+        let status = manifest.as_object_mut().unwrap().remove("status");
+        let all = collection(&servers, &manifest)
+            .await
+            .context("the kind is not served")?;
+        let mut mutants = Vec::new();
+        mistype(&manifest, &manifest, "", &mut mutants);
+        // Only a valid object shows what the rules for updates add. Its addresses are still free.
+        let mut valid = Vec::new();
+        for (name, mutant) in mutants
+            .into_iter()
+            .filter(|(name, _)| !name.starts_with(".metadata"))
+        {
+            let created = send(&servers, "POST", &format!("{all}?dryRun=All"), &mutant).await;
+            valid.extend(
+                created
+                    .iter()
+                    .all(|one| one.code < 300)
+                    .then_some((name, mutant)),
+            );
+        }
+        let path = |part: &str| format!("{all}/{own}{part}?fieldManager=author&force=true");
+        let mut writes = vec![(path(""), manifest.clone())];
+        writes.extend(status.map(|status| {
+            let body = json!({"apiVersion": manifest["apiVersion"], "kind": manifest["kind"], "status": status});
+            (path("/status"), body)
+        }));
+        for (path, body) in writes {
+            let [real, embedded] = send(&servers, "PATCH", &path, &body).await;
+            ensure!(
+                real.code < 300 && embedded.code < 300,
+                "{}\n{}",
+                real.body,
+                embedded.body
+            );
+        }
+        for (name, mutant) in valid {
+            let [real, embedded] =
+                send(&servers, "PATCH", &(path("") + "&dryRun=All"), &mutant).await;
+            if (real.code >= 400) != (embedded.code >= 400) {
+                let [real, embedded] = [&real, &embedded].map(|one| text(&one.body, "/message"));
+                failures.push(format!(
+                    "{} {index} {name}: real {real:.200?}, embedded {embedded:.200?}",
+                    manifest["kind"]
+                ));
+            }
+            refused.extend((real.code >= 400).then(|| text(&manifest, "/kind").to_owned()));
+        }
+    }
+    ensure!(failures.is_empty(), "{}", failures.join("\n"));
+    ensure!(refused.len() >= 7, "{refused:?}");
     Ok(())
 }
 
