@@ -5,11 +5,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use tracing::field::{Field, Visit};
 use tracing::{Event, Level, Subscriber};
+use tracing_subscriber::Registry;
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::{Context, Layer, SubscriberExt as _};
 
 use crate::escape::Escaped;
-use crate::printed::Printed;
 
 /// The target of the lines that handlers log.
 const GUEST: &str = "configurator::guest";
@@ -128,19 +128,22 @@ impl LoggedError {
     }
 }
 
-/// Calls `run`, and also returns the distinct errors with a stack trace that handlers log on this thread, and their other lines.
-pub(crate) fn capture<T>(run: impl FnOnce() -> T) -> (T, Vec<LoggedError>, Printed) {
-    let (errors, printed) = (Arc::default(), Printed::default());
+/// Calls `run`, and also returns the distinct errors with a stack trace that handlers log on this thread. `printed` gets all their lines.
+pub(crate) fn capture<T>(
+    printed: impl Layer<Registry> + Send + Sync,
+    run: impl FnOnce() -> T,
+) -> (T, Vec<LoggedError>) {
+    let errors = Arc::default();
     let failures = Targets::new()
         .with_target(GUEST, Level::ERROR)
         .with_target("configurator_host::webhooks::handlers", Level::WARN);
     let lines = Targets::new().with_target(GUEST, Level::INFO);
     let subscriber = tracing_subscriber::registry()
-        .with(Errors(Arc::clone(&errors)).with_filter(failures))
-        .with(printed.clone().with_filter(lines));
+        .with(printed.with_filter(lines))
+        .with(Errors(Arc::clone(&errors)).with_filter(failures));
     let result = tracing::subscriber::with_default(subscriber, run);
     let mut errors = errors.lock().unwrap_or_else(PoisonError::into_inner);
-    (result, std::mem::take(&mut errors.all), printed)
+    (result, std::mem::take(&mut errors.all))
 }
 
 struct Errors(Arc<Mutex<Captured>>);

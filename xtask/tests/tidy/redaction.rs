@@ -79,7 +79,7 @@ fn logs_and_spans_of_runs_show_only_the_listed_values_without_a_redactor() {
         effects/executor.rs: fault.kind.name() sink=sink.name()
         effects/idempotency/run_keys.rs: %fault
         effects/idempotency/writes.rs: %fault
-        effects/open_call.rs: outcome
+        effects/open_call.rs: cost.log_dropped outcome parent:span
         effects/parking.rs: %fault %server
         run/driver.rs: cause=%self.run.cause() failures=run.failures() objects=members.len() objects=run.members().len() outcome size
         run/driver/calls.rs: handler=call.handler phase=call.input.context.phase

@@ -4,6 +4,7 @@ use configurator_simulator::Simulator;
 use configurator_simulator::diagnosis::{self, FailedCall, GoldenFile, MissingRules, Rejections};
 use configurator_simulator::scenario::{Scenario, Step};
 
+use crate::printed::Printed;
 use crate::stack_trace::{self, LoggedError};
 
 /// The number of lines of a diff that appear without `--full`.
@@ -50,8 +51,9 @@ impl Verdict {
         mode: Mode,
     ) -> anyhow::Result<Self> {
         let golden = GoldenFile::of(scenario)?;
-        let (played, logged, printed) =
-            stack_trace::capture(|| diagnosis::examine(simulator, scenario));
+        let printed = Printed::default();
+        let (played, logged) =
+            stack_trace::capture(printed.clone(), || diagnosis::examine(simulator, scenario));
         let outcome = played.outcome.as_ref();
         let rejections = outcome
             .map(|outcome| Rejections::of(outcome, scenario, &golden))
@@ -94,7 +96,7 @@ impl Verdict {
 
         let error = NewError::worst(&played.failed_calls, &logged, scenario, &golden);
         // The replays log nothing.
-        let ((missing, remaining), ..) = stack_trace::capture(|| {
+        let ((missing, remaining), _) = stack_trace::capture(Printed::default(), || {
             diagnosis::missing_rules(simulator, scenario, &golden, &played)
         });
         let mut causes = Vec::from_iter(error.iter().map(|error| error.describe(mode)));
