@@ -174,7 +174,7 @@ pub fn schema_errors(schema: &Schema, object: &mut Value) -> Vec<String> {
 
 fn unknown_fields(schema: &Schema, object: &mut Value) -> Vec<String> {
     let paths = schema.prune(object).into_iter();
-    let describe = |path| match format!("{path}") {
+    let describe = |path: String| match path {
         path if path.ends_with(".isBatch") => {
             format!("{path}: unknown field; write spec.chain.batch")
         }
