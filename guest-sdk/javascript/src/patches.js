@@ -23,7 +23,8 @@ export function patchRequest(object, patch, options, kinds) {
   // A patch replaces a whole list, and with it any item that someone has added since the read.
   const precondition = { uid, resourceVersion: hasList(fields) ? resourceVersion : undefined };
   const label = [kind.group ? `${kind.plural}.${kind.group}` : kind.plural, namespace, name].filter(Boolean).join('/');
-  return request(`patch ${label}`, kind.patch(namespace, name, patch, { ...options, ...precondition }));
+  // With this prefix, the server refuses an unknown field.
+  return request(`patch#${label}`, kind.patch(namespace, name, patch, { ...options, ...precondition }));
 }
 
 /** @param {{ apiVersion: string, kind: string }} object */

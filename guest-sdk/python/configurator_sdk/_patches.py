@@ -29,7 +29,8 @@ def request_for(target: Mapping[str, Any], patch: Any, patch_type: PatchTypeOpti
     version = read.metadata.get("resourceVersion") if _has_list(fields) else None
     label = "/".join(filter(None, (f"{kind.plural}.{kind.group}".rstrip("."), read.namespace, read.name)))
     operation = kind.patch(read.namespace, read.name, patch, patch_type=patch_type, uid=read.uid or None, resource_version=version)
-    return request(f"patch {label}", operation)
+    # With this prefix, the server refuses an unknown field.
+    return request(f"patch#{label}", operation)
 
 
 def _has_list(value: object) -> bool:

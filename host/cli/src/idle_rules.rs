@@ -241,6 +241,8 @@ fn resource_problem(
     {
         match (found.is_namespaced, is_cluster) {
             (false, false) => "only a ClusterConfigurator reaches a cluster-scoped resource".to_owned(),
+            // A RoleBinding binds a ClusterRole within its own namespace.
+            _ if !found.is_namespaced && rule.subresources.iter().any(|verb| verb == "bind") => return None,
             (false, true) if !rule.namespaces.is_empty() && !has_wildcard(&rule.namespaces) => {
                 r#"a cluster-scoped resource needs `namespaces: ["*"]`; to narrow the rule, use `names`"#.to_owned()
             }
@@ -253,7 +255,12 @@ fn resource_problem(
     } else if name.is_empty() || name.contains(char::is_uppercase) {
         "write the plural in lower case".to_owned()
     } else {
-        let meant = known.iter().find(|resource| resource.plural == name)?;
+        let Some(meant) = known.iter().find(|resource| resource.plural == name) else {
+            // No CRD can add to a group without a dot.
+            let is_closed = |group: &String| !group.contains(['.', '*']) && is_known(group);
+            return (!name.contains('*') && rule.api_groups.iter().all(is_closed) && !rule.api_groups.is_empty())
+                .then(|| format!("for the resource {name:?}: Kubernetes has none in that group; check the spelling of its kind"));
+        };
         let is_certain = rule
             .api_groups
             .iter()

@@ -29,17 +29,17 @@ const KEY: &str = "chart.tgz";
 #[derive(Args)]
 pub struct PackArgs {
     /// Manifest of a Configurator whose `module.file` is a .py or .js file or a chart, or the folder with it. The module's path starts at
-    /// the manifest's folder.
-    #[arg(short, long, value_name = "FILE")]
-    file: PathBuf,
+    /// the manifest's folder. Repeatable.
+    #[arg(short, long, value_name = "FILE", required = true)]
+    file: Vec<PathBuf>,
     /// Namespace of the host. It also gets the ConfigMap of a chart, unless the Configurator has a namespace.
     #[arg(short, long, default_value = "configurator")]
     namespace: String,
     /// Print no ConfigMap, because a registry has the chart under this reference.
     #[arg(long, value_name = "REFERENCE")]
     oci: Option<String>,
-    /// Print all that a cluster with a host needs: also the CRDs in the subfolder crds, and the roles of `configurator rbac --separate`.
-    /// Omits the objects of those CRDs, which kubectl cannot apply together with them.
+    /// Print all that a cluster with a host needs: CRDs first, also those of the subfolder crds, and the roles of `configurator rbac
+    /// --separate`. Omits the objects of these CRDs, which kubectl cannot apply together with them.
     #[arg(long)]
     all: bool,
     /// Name of the host's ServiceAccount, for the roles. Default: configurator.
@@ -55,7 +55,7 @@ pub struct PackArgs {
 /// # Errors
 /// Fails, and prints nothing, if a module is a component or does not fit.
 pub fn pack(args: &PackArgs) -> Result<ExitCode> {
-    let paths = std::slice::from_ref(&args.file);
+    let paths = &args.file;
     let read = match args.all {
         true => installable(manifests::read_with_definitions(paths)?),
         false => manifests::read(paths)?,
@@ -63,7 +63,7 @@ pub fn pack(args: &PackArgs) -> Result<ExitCode> {
     ensure!(
         read.iter().any(Manifest::is_configurator),
         "{} has no Configurator; name the file configurator.yaml",
-        args.file.display()
+        Vec::from_iter(paths.iter().map(|path| path.display().to_string())).join(", ")
     );
     let mut all = Vec::new();
     for manifest in read {

@@ -189,7 +189,7 @@ fn validate_manifests(
     Ok(invalid)
 }
 
-/// Warns about the fields that a cleanup may lack.
+/// Warns about the fields that a cleanup may lack, and about a timeout without an effect.
 fn warn_about_ledgers(manifests: &[Manifest]) {
     for manifest in manifests.iter().filter(|one| one.is_configurator()) {
         let Ok(declared) = manifest.configurator() else {
@@ -200,6 +200,11 @@ fn warn_about_ledgers(manifests: &[Manifest]) {
             crate::input::warn(format_args!("{file} {name}: {field}: {warning}"));
         }
         let spec = &declared.spec;
+        if spec.sets.is_some() && manifest.object.pointer("/spec/deletion/timeout").is_some() {
+            crate::input::warn(format_args!(
+                "{file} {name}: spec.deletion.timeout: has no effect with `sets`, which the short form turns on; if the handler returns no set, remove `sets` from the output of `validate --expand`, and use that"
+            ));
+        }
         if !spec.watch.is_shared_kind()
             && spec.deletion.by == configurator_host::resource::DeletionBySpec::Ledger
             && spec.sets.is_none()

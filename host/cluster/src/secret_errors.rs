@@ -1,4 +1,4 @@
-//! Removes the content of Secrets from a server's errors. A server quotes the whole patched object, which no redactor may have seen.
+//! Removes the content of Secrets, and of any patched object, from a server's errors. A server quotes the whole patched object, which no redactor may have seen.
 
 use http::{Response, header};
 use http_body_util::BodyExt as _;
@@ -11,18 +11,22 @@ use crate::connections::ResponseBody;
 /// The size limit of an error, in bytes. A server quotes an object twice.
 const MAX_SIZE: usize = 32 << 20;
 
+/// The text before the object that a patch would have made.
+const PATCHED: &str = "patch: Invalid value: ";
+
 /// Returns whether the path names Secrets. It may start with the prefix of a gateway.
 pub(crate) fn is_about_secrets(path: &str) -> bool {
     path.split_once("/api/v1/namespaces/")
         .is_some_and(|(_, rest)| rest.split('/').nth(1) == Some("secrets"))
 }
 
-/// Removes the quoted objects from an error about Secrets. Returns any other response as it is.
+/// Removes the quoted objects from an error about Secrets, or about the result of a patch. Returns any other response as it is.
 pub(crate) async fn clean(
     response: Response<ResponseBody>,
     is_about_secrets: bool,
 ) -> Result<Response<ResponseBody>, BoxError> {
-    if !is_about_secrets || response.status().is_success() {
+    let is_invalid = response.status() == http::StatusCode::UNPROCESSABLE_ENTITY;
+    if !(is_about_secrets || is_invalid) || response.status().is_success() {
         return Ok(response);
     }
     let (mut head, mut body) = response.into_parts();
@@ -32,6 +36,10 @@ pub(crate) async fn clean(
             break;
         };
         bytes.extend_from_slice(&frame?.into_data().unwrap_or_default());
+    }
+    let quotes_patched = str::from_utf8(&bytes).is_ok_and(|text| text.contains(PATCHED));
+    if !is_about_secrets && !quotes_patched {
+        return Ok(Response::from_parts(head, Body::from(bytes).boxed_unsync()));
     }
     let text = match serde_json::from_slice::<Value>(&bytes) {
         Ok(mut status) => {
@@ -85,8 +93,9 @@ mod tests {
 
     #[tokio::test]
     async fn an_error_about_a_secret_keeps_only_its_field_and_reason() {
-        let status = |quote: &str| {
-            let message = format!("patch: Invalid value: \"{quote}\": Secret.data of type []uint8");
+        let status = |field: &str, quote: &str| {
+            let message =
+                format!("{field}: Invalid value: \"{quote}\": Secret.data of type []uint8");
             json!({"message": message, "details": {"causes": [{"message": message}]}}).to_string()
         };
         for quote in [
@@ -94,18 +103,24 @@ mod tests {
             "map[data:map[a:b]c d:{e}]]",
             "{Value:5432}",
         ] {
-            for (path, expected) in [
+            for (path, field, expected) in [
                 (
                     "/gateway/api/v1/namespaces/a/secrets/b",
+                    "data",
                     "(content withheld)",
                 ),
-                ("/api/v1/namespaces/secrets/configmaps/secrets", quote),
+                (
+                    "/api/v1/namespaces/secrets/configmaps/secrets",
+                    "data",
+                    quote,
+                ),
+                ("/api/v1/namespaces/a/pods/b", "patch", "(content withheld)"),
             ] {
-                let body = Body::from(status(quote).into_bytes()).boxed_unsync();
+                let body = Body::from(status(field, quote).into_bytes()).boxed_unsync();
                 let response = Response::builder().status(422).body(body).unwrap();
                 let response = clean(response, is_about_secrets(path)).await.unwrap();
                 let body = response.into_body().collect().await.unwrap();
-                assert_eq!(body.to_bytes(), status(expected));
+                assert_eq!(body.to_bytes(), status(field, expected));
             }
         }
     }

@@ -257,6 +257,8 @@ pub enum Doubt {
     Replayed,
     /// The write keeps its key after an unknown outcome, although a write before it has changed since.
     Outdated,
+    /// The write has succeeded in a run that a change has ended, so nothing has used its answer.
+    Superseded,
     /// The host starts to hold the write back, because it lacks the answer of its success.
     Unanswered,
 }
@@ -298,6 +300,9 @@ impl Doubt {
             }
             Self::Outdated => {
                 "may have taken effect before an earlier request changed; if it must follow that change, send it again with `configurator retry --resend`"
+            }
+            Self::Superseded => {
+                "has succeeded before, and is sent again because the object, the parameters or the module changed before its answer was used; check the server for a duplicate"
             }
             Self::Unanswered => {
                 "has succeeded before, but its answer was too large to store, so it waits for a person; mark it as `repeatable` if it only reads"

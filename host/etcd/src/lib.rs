@@ -376,7 +376,12 @@ impl ConfigStore for EtcdConfigStore {
     async fn claim(&self, owner: &str) -> Result<(), Fault> {
         let version = format::VERSION.to_string();
         let entries = [(OWNER, owner), (format::MARKER, version.as_str())];
-        let mut found = self.create_all(&entries).await?;
+        // A full etcd refuses even a put that would not happen, and an export must still work.
+        let reads = Arc::from(entries.map(|(key, _)| Read::Key(key.to_owned())));
+        let mut found = self.read_batched(&reads).await?.stored;
+        if !entries.iter().all(|(key, _)| found.contains_key(*key)) {
+            found = self.create_all(&entries).await?;
+        }
         if let Some(marker) = found.get(format::MARKER) {
             let place = format!("the config store under {:?}", self.prefix);
             format::check(marker, &place).map_err(|error| {

@@ -99,7 +99,7 @@ impl fmt::Display for MissingRules {
                 |rule: &Rule| rule.sink == KUBERNETES && rule.list(NAMESPACES).eq([SAME_AS_OBJECT]);
             let remedy = match fitting.iter().any(is_scoped) {
                 true => {
-                    "lacks rules; list their kinds under `manages` or `reads`, or add them to its spec.capabilities"
+                    "lacks rules; list their kinds under `manages`, `patches` or `reads`, or add them to its spec.capabilities"
                 }
                 false => "lacks rules; add them to its spec.capabilities",
             };

@@ -244,6 +244,7 @@ impl Sink for KubernetesSink {
             sink: self,
             call,
             may_read: operation.may_read(),
+            is_strict: scope.request_name.starts_with("patch#"),
             reservation: &scope.reservation,
             warnings: &scope.warnings,
             unserved: scope

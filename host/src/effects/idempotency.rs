@@ -98,6 +98,8 @@ struct ObjectEffects {
     cause: String,
     /// The entries below the prefix, except the cause.
     entries: BTreeMap<String, String>,
+    /// The keys of the records that still had an answer when their cause ended.
+    superseded: BTreeSet<String>,
 }
 
 impl ObjectEffects {
@@ -286,6 +288,7 @@ impl Effects {
                 prefix,
                 cause: record.cause.clone(),
                 entries,
+                superseded: BTreeSet::new(),
             };
             return Ok((uid, effects, writes));
         }
@@ -315,12 +318,16 @@ impl Effects {
             false => vec![Write::DeletePrefix(prefix.clone())],
         };
         writes.push(Write::Put(cause_key, text));
+        let answered = (entries.iter())
+            .filter(|(key, text)| record_at(key, text).is_some_and(|record| record.has_answer()));
+        let superseded = answered.map(|(key, _)| key.clone()).collect();
         // This run still warns about the other unknown outcomes.
         entries.retain(|key, text| record_at(key, text).is_some_and(|record| record.is_open()));
         let effects = ObjectEffects {
             prefix,
             cause,
             entries,
+            superseded,
         };
         Ok((uid, effects, writes))
     }

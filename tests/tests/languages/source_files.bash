@@ -57,6 +57,35 @@ in_javascript() {
     '[ 256, true, "12:30", { a: "on" } ]' configurator simulate .
 }
 
+patches() {
+  configurator new python a --template plain
+  cd a
+  HANDLER=handler.py
+  rm scenarios/*
+  sed -i '/^  reads:/,$d' configurator.yaml
+  echo '  patches: [{apiVersion: v1, kind: ConfigMap}]' >> configurator.yaml
+  sed -i '/^    team = /,$d' handler.py
+  cat >> handler.py << 'END'
+    for team in cluster.list(kubernetes.CONFIG_MAP, namespace.name, fields={"metadata.name": "team"}):
+        cluster.patch(team, {"data": {"seen": "yes"}})
+    return Output()
+END
+  cat > scenarios/a.yaml << 'END'
+manifests: [../example/sample.yaml]
+expect:
+  objects:
+    - {apiVersion: v1, kind: ConfigMap, metadata: {namespace: shop, name: team}, data: {owner: ann, seen: "yes"}}
+    - {apiVersion: v1, kind: Secret, metadata: {namespace: shop}, count: 0}
+END
+  configurator simulate . --update
+  mistake 's/{"seen": "yes"}/&, "dta": {}/' 'unknown field "dta"' configurator simulate . --update
+  mistake 's/"yes"/1/' '(content withheld)' configurator simulate .
+  HANDLER=scenarios/a.yaml
+  mistake 's/{namespace: shop}/{namespace: shpo}/' 'expect.objects[1] always holds' configurator simulate .
+  sed -i 's/ConfigMap/ConfgiMap/' configurator.yaml
+  configurator validate . 2>&1 | grep -q 'check the spelling'
+}
+
 bad_files() {
   refuses 'for python and javascript' configurator new go a --template plain
   configurator new python a --template plain

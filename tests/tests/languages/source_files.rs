@@ -21,6 +21,11 @@ fn javascript_works_from_new_to_pack() -> Result<()> {
 }
 
 #[test]
+fn a_patch_takes_effect_or_fails() -> Result<()> {
+    run("patches", "")
+}
+
+#[test]
 fn a_file_that_cannot_run_is_refused() -> Result<()> {
     run("bad_files", "")
 }

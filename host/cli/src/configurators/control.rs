@@ -42,7 +42,7 @@ pub fn retry(args: &RetryArgs) -> Result<ExitCode> {
                 found.spec.watch.kind
             );
             control::resend(client, &found, object.to_string(), request.clone()).await?;
-            outln!("{GOOD}✓{GOOD:#} {NAME}{key}{NAME:#}: resend of {request:?} requested for {object}; the Event WriteRepeated confirms it");
+            outln!("{GOOD}✓{GOOD:#} {NAME}{key}{NAME:#}: resend of {request:?} requested for {object}; if its handler asks for a write of that name, the Event WriteRepeated confirms it");
         } else {
             control::retry(client, &found).await?;
             outln!("{GOOD}✓{GOOD:#} {NAME}{key}{NAME:#}: retry requested");

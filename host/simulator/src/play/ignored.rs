@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use super::{BoxError, World};
 use crate::matching::mismatches;
-use crate::scenario::{ObjectName, ScriptedReview};
+use crate::scenario::{ObjectName, ScriptedReview, Step};
 
 /// What the steps have shown so far.
 #[derive(Default)]
@@ -27,7 +27,7 @@ pub(super) struct Ignored {
 impl World<'_> {
     /// Remembers the current Namespaces.
     pub(super) async fn note_namespaces(&self) -> Result<(), BoxError> {
-        if !self.scenario.expect.absent.is_empty() {
+        if !self.absences().is_empty() {
             let api: Api<Namespace> = Api::all(self.client.clone());
             let all = api.list(&ListParams::default()).await?;
             let names = all.iter().map(|namespace| namespace.name_any());
@@ -59,14 +59,40 @@ impl World<'_> {
             }));
         }
         all.extend(self.ignored.lock().steps.clone());
-        for (index, name) in self.scenario.expect.absent.iter().enumerate() {
-            if let Some(reason) = self.why_never_present(name).await? {
-                all.push(format!(
-                    "expect.absent[{index}] always holds, because {reason}"
-                ));
+        for (place, name) in self.absences() {
+            if let Some(reason) = self.why_never_present(&name).await? {
+                all.push(format!("{place} always holds, because {reason}"));
             }
         }
         Ok(all)
+    }
+
+    /// Returns the place and the object of each expectation that something does not exist.
+    fn absences(&self) -> Vec<(String, ObjectName)> {
+        let steps = self
+            .scenario
+            .steps
+            .iter()
+            .enumerate()
+            .filter_map(|(index, step)| match step {
+                Step::Expect(expect) => Some((format!("steps[{index}].expect"), &**expect)),
+                _ => None,
+            });
+        let mut all = Vec::new();
+        for (path, expect) in steps.chain([("expect".to_owned(), &self.scenario.expect)]) {
+            let absent = expect.absent.iter().enumerate();
+            all.extend(
+                absent.map(|(index, name)| (format!("{path}.absent[{index}]"), name.clone())),
+            );
+            for (index, object) in expect.objects.iter().enumerate() {
+                let name = ObjectName::of(object);
+                if object.get("count").is_some_and(|count| count == 0) && !name.namespace.is_empty()
+                {
+                    all.push((format!("{path}.objects[{index}]"), name));
+                }
+            }
+        }
+        all
     }
 
     async fn why_never_present(&self, name: &ObjectName) -> Result<Option<String>, BoxError> {

@@ -37,6 +37,8 @@ pub(super) struct Sender<'a> {
     pub(super) call: &'a KubernetesCall,
     /// True if the handler may see the object's content.
     pub(super) may_read: bool,
+    /// True if the server must refuse an unknown field of a patch, instead of dropping it.
+    pub(super) is_strict: bool,
     /// The memory reservation for the response.
     pub(super) reservation: &'a ResponseReservation,
     /// Receives the server's warnings.
@@ -346,9 +348,14 @@ impl Sender<'_> {
         if self.request().verb == KubernetesVerb::Apply {
             body = for_yaml(&body).unwrap_or(body);
         }
+        let mut url = self.call.url().to_string();
+        if self.is_strict && self.request().verb == KubernetesVerb::Patch {
+            url.push(if url.contains('?') { '&' } else { '?' });
+            url.push_str("fieldValidation=Strict");
+        }
         let outgoing = Request::builder()
             .method(self.call.method().name())
-            .uri(self.call.url())
+            .uri(url)
             .header(header::CONTENT_TYPE, self.call.media_type())
             .body(Body::from(body.into_bytes()));
         self.exchange(outgoing, self.request().is_mutating(), 0)

@@ -75,6 +75,10 @@ impl WriteRecord {
         self.last.outcome.is_open()
     }
 
+    pub(super) const fn has_answer(&self) -> bool {
+        self.answer.is_some()
+    }
+
     const fn holds_back(&self) -> bool {
         self.is_open() && self.is_guarded
     }
@@ -373,9 +377,7 @@ impl Effects {
         {
             return overtaken;
         }
-        // A step and a cleanup may be repeated until their end is stored, and have a cause of their own.
-        let drops_answers =
-            !needs_answers && run.chain() == Chain::Phases && run.role() != Some(Role::Node);
+        let drops_answers = !needs_answers && uses_up_answers(run);
         let ending = async {
             for member in run.members() {
                 let scope = Trigger::of(run, member, &[]).scope;
@@ -470,6 +472,12 @@ fn writes_of<'p>(plan: &'p Plan, run: &Run) -> Vec<PlannedWrite<'p>> {
         .into_iter()
         .filter_map(write)
         .collect()
+}
+
+/// Returns whether the success of a run ends the use of its answers. A step and a cleanup may be repeated until their end is stored, and
+/// have a cause of their own.
+fn uses_up_answers(run: &Run) -> bool {
+    run.chain() == Chain::Phases && run.role() != Some(Role::Node)
 }
 
 /// Returns the last segment of the key of a [`WriteRecord`].

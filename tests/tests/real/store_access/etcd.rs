@@ -215,6 +215,7 @@ async fn a_full_etcd_is_unavailable_and_a_probe_changes_nothing() -> Result<()> 
     let mut member = Member::new("http")?;
     member.restart("--quota-backend-bytes=1000000").await?;
     let store = EtcdConfigStore::new(member.options());
+    store.claim("a").await?;
     write(&store).await?;
     let mut client = Client::connect([&member.url], None).await?;
     let mut revision =
@@ -224,5 +225,8 @@ async fn a_full_etcd_is_unavailable_and_a_probe_changes_nothing() -> Result<()> 
     assert_eq!(revision().await?, before);
     let large = Write::Put("large".into(), "x".repeat(1 << 20));
     assert!(store.write(vec![large], &[]).await.is_err());
-    until_unavailable(&store, "database space exceeded").await
+    until_unavailable(&store, "database space exceeded").await?;
+    store.claim("a").await?;
+    assert!(!store.scan("").await?.is_empty());
+    Ok(())
 }

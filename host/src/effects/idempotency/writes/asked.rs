@@ -13,7 +13,9 @@ use configurator_core::run::Run;
 use configurator_core::time::Timestamp;
 use serde::de::DeserializeOwned;
 
-use super::{Answer, KeyedPlan, LeavingWrite, Place, WriteRecord, members_of, seal};
+use super::{
+    Answer, KeyedPlan, LeavingWrite, Place, WriteRecord, members_of, seal, uses_up_answers,
+};
 use crate::effects::idempotency::ObjectEffects;
 use crate::effects::idempotency::renewals::{Change, Fallback};
 use crate::records::seal::StateKey;
@@ -150,6 +152,9 @@ impl AskedWrite<'_> {
                     ..change
                 });
             }
+        }
+        if object.superseded.remove(&self.place.record) && uses_up_answers(self.run) {
+            keyed.doubts.push((index, Doubt::Superseded));
         }
         record.is_change = change.is_some();
         if !has_own_key(self.request) {

@@ -248,5 +248,13 @@ async fn a_marked_get_is_not_repeated_until_its_answer_is_in_a_member() -> Resul
         "{}",
         scene.condition("ada").await?
     );
+    ensure!(scene.events("OutcomeUnknown", "ada").await?.is_empty());
+    scene.site("ada", json!({"hasTime": true})).await?;
+    pass(10).await;
+    let warnings = scene.events("OutcomeUnknown", "ada").await?.concat();
+    ensure!(
+        scene.server.users("ada") == 2 && warnings.contains("before its answer was used"),
+        "{warnings}"
+    );
     Ok(())
 }
