@@ -105,6 +105,16 @@ fn installable(mut all: Vec<Manifest>) -> Vec<Manifest> {
         ["/spec/group", "/spec/names/kind"].map(|path| text(object, path).to_owned())
     }));
     all.retain(|manifest| {
+        // A stand-in would overwrite the real Secret of its name.
+        if manifest.file.ends_with("stand-ins.yaml") {
+            input::warn(format_args!(
+                "left out the {} {} of {}, which is only for tests",
+                manifest.kind(),
+                manifest.name(),
+                manifest.file.display()
+            ));
+            return false;
+        }
         let kind = [
             group_of(text(&manifest.object, "/apiVersion")),
             manifest.kind(),

@@ -25,7 +25,9 @@ create() {
   configurator simulate greeter sites
   configurator validate greeter/configurator.yaml sites
   cd sites
+  echo '{apiVersion: v1, kind: Secret, metadata: {name: stand-in}}' > stand-ins.yaml
   configurator pack --all -f . > ../packed.yaml
+  test "$(grep -c stand-in ../packed.yaml)" = 0
   test "$(grep '^kind:' ../packed.yaml | sed -n '1p;$p' | xargs)" = "kind: CustomResourceDefinition kind: ClusterConfigurator"
   grep -q '^kind: ClusterRoleBinding' ../packed.yaml
   grep -q "name: $HANDLER" ../packed.yaml

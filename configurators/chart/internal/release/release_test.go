@@ -302,6 +302,14 @@ func TestARevisionWaitsForTheRunningHookOfAnUpgrade(t *testing.T) {
 	}
 }
 
+func TestARevisionWaitsForTheRunningHookOfAnInstallation(t *testing.T) {
+	w := newWorld(t, files{"templates/hook.yaml": `{apiVersion: batch/v1, kind: Job, metadata: {name: a, annotations: {helm.sh/hook: pre-install}}}`})
+	w.run(installed)
+	w.owner.Spec, w.objects["Job a"].Content["status"] = `{"size": 2}`, tree{"ready": 1}
+	w.equal(len(w.run(installed).Requests), 0)
+	w.equal(strings.Contains(w.owner.Status.condition(gate).Message, "waits for the hook Job.batch team/a"), true)
+}
+
 func TestOnlyADeletionRemovesTheRecord(t *testing.T) {
 	w := newWorld(t, nil)
 	w.fake.Secrets[recordName] = "damaged"

@@ -93,10 +93,10 @@ func (r *run) isRenewalDue(stored record.Record) bool {
 	return !renewalOf(stored).IsZero() && r.now.After(renewalOf(stored))
 }
 
-// hookInTheWay returns the task of an upgrade, such as a migration, that a new revision would kill. An installation hands its tasks on.
+// hookInTheWay returns the running task, such as a migration, that a new revision would kill.
 func (r *run) hookInTheWay(course course) (hook manifest.ID, isWorking bool, err error) {
 	stored := r.stored.Record
-	if course != proceed || stored.Event != set.Upgrade || stored.Progress.Current.Step == "" || !r.isChanged() ||
+	if course != proceed || stored.Event == set.Takeover || stored.Progress.Current.Step == "" || !r.isChanged() ||
 		stored.Upgrade != r.owner.Annotations[upgradeAnnotation] {
 		return hook, false, nil
 	}
