@@ -3,6 +3,7 @@ package configurator
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 	"unicode/utf8"
 )
 
@@ -238,10 +239,10 @@ func (r *RequestResult) Response() (*HTTPResponse, error) {
 	return r.HTTPResponse, nil
 }
 
-// Header returns the value of the header with this lower-case name, or an empty string if it is missing.
+// Header returns the value of the header with this name in any case, or an empty string if it is missing.
 func (r *HTTPResponse) Header(name string) string {
 	for _, header := range r.Headers {
-		if header[0] == name {
+		if strings.EqualFold(header[0], name) {
 			return header[1]
 		}
 	}

@@ -3,9 +3,11 @@
 #include "configurator/text.h"
 #include "internal.h"
 
+#include <strings.h>
+
 const char *cfgr_response_header(const cfgr_http_response *response, const char *name) {
     for (size_t i = 0; i < response->headers.count; i++) {
-        if (cfgr_equal(response->headers.items[i].name, name)) {
+        if (name != NULL && strcasecmp(response->headers.items[i].name, name) == 0) {
             return response->headers.items[i].value;
         }
     }

@@ -102,9 +102,10 @@ impl HttpResponse {
         }
     }
 
-    /// Returns the value of a header. `name` must be in lower case.
+    /// Returns the value of a header. The case of `name` does not matter.
     pub fn header(&self, name: &str) -> Option<&str> {
-        let found = self.headers.iter().find(|(known, _)| known == name);
+        let mut headers = self.headers.iter();
+        let found = headers.find(|(known, _)| known.eq_ignore_ascii_case(name));
         found.map(|(_, value)| value.as_str())
     }
 

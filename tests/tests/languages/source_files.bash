@@ -103,6 +103,7 @@ bad_files() {
 on_a_cluster() {
   configurator crds | kubectl apply --server-side -f -
   kubectl wait --for=condition=Established crd --all
+  kubectl create namespace configurator
   configurator new python sites --template plain --group web.example.com --kind Site
   cd sites
   refuses 'configurator pack' kubectl apply --server-side -f configurator.yaml

@@ -51,7 +51,7 @@ typedef struct cfgr_http_response {
     size_t body_size;
 } cfgr_http_response;
 
-/* Returns the value of the header with this lower-case name, or NULL if it is missing. */
+/* Returns the value of the header with this name in any case, or NULL if it is missing. */
 const char *cfgr_response_header(const cfgr_http_response *response, const char *name);
 
 /* Parses the body. Invalid JSON is a fatal error, unless the status is 408, 429 or 5xx. */
