@@ -63,7 +63,7 @@ export class Cluster {
   /**
    * Patches the watched object, or one that the function has read. In a merge patch, which is the default, `null` removes a field.
    *
-   * The host sends the patch when the function has returned. A patch with a list applies only to the version that was read.
+   * The host sends the patch when the function has returned. It applies only to the version that was read.
    */
   patch(object: object, patch: unknown, options?: { patchType?: PatchType }): void;
   /** Runs a command with `send`. Without `name`, the SDK numbers the commands of each Pod, so they must have the same order in every round. */

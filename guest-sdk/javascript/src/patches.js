@@ -20,8 +20,8 @@ export function patchRequest(object, patch, options, kinds) {
     throw new TypeError("patch: the server would ignore patch.status; return status(…), or patch with { subresource: 'status' } in a request");
   }
   const kind = kinds.get(kindKey(object)) ?? regular(object);
-  // A patch replaces a whole list, and with it any item that someone has added since the read.
-  const precondition = { uid, resourceVersion: hasList(fields) ? resourceVersion : undefined };
+  // The handler has decided by this version, so the patch must not overwrite a later one.
+  const precondition = { uid, resourceVersion };
   const label = [kind.group ? `${kind.plural}.${kind.group}` : kind.plural, namespace, name].filter(Boolean).join('/');
   // With this prefix, the server refuses an unknown field.
   return request(`patch#${label}`, kind.patch(namespace, name, patch, { ...options, ...precondition }));
@@ -29,9 +29,6 @@ export function patchRequest(object, patch, options, kinds) {
 
 /** @param {{ apiVersion: string, kind: string }} object */
 export const kindKey = ({ apiVersion, kind }) => `${apiVersion} ${kind}`;
-
-/** @type {(value: unknown) => boolean} */
-const hasList = (value) => Array.isArray(value) || (value instanceof Object && Object.values(value).some(hasList));
 
 /**
  * Returns a kind with the plural that `spec.patches` assumes.

@@ -19,12 +19,10 @@ test('status, again and now need no Output and no Input', () => {
   assert.deepEqual(new FakeCluster().now, new Date('2026-01-01T00:00:00Z'));
 });
 
-test('a patch is for the object that was read, and one with a list for its version', () => {
+test('a patch is for the object and the version that were read', () => {
   const [label] = patched((object, cluster) => cluster.patch(object, { metadata: { labels: { team: null } } }));
   assert.deepEqual([label.group, label.version, label.plural, label.namespace, label.name], ['apps', 'v1', 'deployments', 'shop', 'web']);
-  assert.deepEqual([label.resourceBody, label.precondition], ['{"metadata":{"labels":{"team":null}}}', { uid: 'u1', resourceVersion: undefined }]);
-  const [list] = patched((object, cluster) => cluster.patch(object, { spec: { taints: [] } }));
-  assert.deepEqual(list.precondition, { uid: 'u1', resourceVersion: '7' });
+  assert.deepEqual([label.resourceBody, label.precondition], ['{"metadata":{"labels":{"team":null}}}', { uid: 'u1', resourceVersion: '7' }]);
 });
 
 test('a patch has the plural of the read, or else the regular one', () => {

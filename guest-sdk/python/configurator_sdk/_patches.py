@@ -25,16 +25,12 @@ def request_for(target: Mapping[str, Any], patch: Any, patch_type: PatchTypeOpti
     if "status" in fields:
         raise ValueError('the server would ignore the status in a patch; return status(…), or patch with subresource="status" in a request')
     kind = kinds.get((read["apiVersion"], read["kind"])) or _regular(read["apiVersion"], read["kind"])
-    # A patch replaces a whole list, and with it any item that someone has added since the read.
-    version = read.metadata.get("resourceVersion") if _has_list(fields) else None
+    # The handler has decided by this version, so the patch must not overwrite a later one.
+    version = read.metadata.get("resourceVersion")
     label = "/".join(filter(None, (f"{kind.plural}.{kind.group}".rstrip("."), read.namespace, read.name)))
     operation = kind.patch(read.namespace, read.name, patch, patch_type=patch_type, uid=read.uid or None, resource_version=version)
     # With this prefix, the server refuses an unknown field.
     return request(f"patch#{label}", operation)
-
-
-def _has_list(value: object) -> bool:
-    return isinstance(value, (list, tuple)) or (isinstance(value, dict) and any(map(_has_list, value.values())))
 
 
 def _regular(api_version: str, kind: str) -> Resource:

@@ -222,7 +222,7 @@ class Cluster:
     def patch(self, object: Mapping[str, Any], patch: Any, *, patch_type: PatchTypeOption | None = None) -> None:
         """Patches the watched object, or one that the function has read. In a merge patch, which is the default, `None` removes a field.
 
-        The host sends the patch when the function has returned. A patch with a list applies only to the version that was read.
+        The host sends the patch when the function has returned. It applies only to the version that was read.
         """
         added = _patches.request_for(object, patch, patch_type, self._kinds)
         if any(earlier.request_name == added.request_name for earlier in self.patches):

@@ -52,12 +52,10 @@ class Shortcuts(unittest.TestCase):
         self.assertEqual(status({"at": noon}).again(5).to_wire(), again(5).status({"at": "2026-01-01T12:00:00Z"}).to_wire())
         self.assertRaisesRegex(TypeError, "needs a time zone", status, {"at": noon.replace(tzinfo=None)})
 
-    def test_a_patch_is_for_the_object_that_was_read_and_one_with_a_list_for_its_version(self):
+    def test_a_patch_is_for_the_object_and_the_version_that_were_read(self):
         [label] = patched(lambda one, cluster: cluster.patch(one, {"metadata": {"labels": {"team": None}}}))
         self.assertEqual((label.group, label.version, label.plural, label.namespace, label.name), ("apps", "v1", "deployments", "shop", "web"))
-        self.assertEqual((label.resource_body, label.precondition), ('{"metadata":{"labels":{"team":null}}}', wire.Precondition("u1", None)))
-        [taints] = patched(lambda one, cluster: cluster.patch(one, {"spec": {"taints": []}}))
-        self.assertEqual(taints.precondition, wire.Precondition("u1", "7"))
+        self.assertEqual((label.resource_body, label.precondition), ('{"metadata":{"labels":{"team":null}}}', wire.Precondition("u1", "7")))
 
     def test_a_patch_has_the_plural_of_the_read_or_else_the_regular_one(self):
         for kind, plural in [("Ingress", "ingresses"), ("Policy", "policies"), ("Gateway", "gateways"), ("Endpoints", "endpoints")]:

@@ -313,7 +313,8 @@ mod tests {
 
     /// Each line has a rule of a ClusterConfigurator, and a part of its only finding.
     const CASES: &str = r#"
-kubernetes: [{apiGroups: ["", apps], resources: [nodes, deployments, unknowns], namespaces: ["*"], verbs: [list]}] =>
+kubernetes: [{apiGroups: ["", apps], resources: [nodes, deployments, unknowns], namespaces: ["*"], verbs: [list]}] => check the spelling
+kubernetes: [{apiGroups: ["", apps, a.test], resources: [nodes, deployments, unknowns], namespaces: ["*"], verbs: [list]}] =>
 kubernetes: [{apiGroups: [acme.io], resources: [nodes], namespaces: [a], verbs: [watch]}] =>
 kubernetes: [{apiGroups: [""], resources: [nodes], verbs: [get]}] => without namespaces
 kubernetes: [{apiGroups: [""], resources: [nodes], namespaces: [a], verbs: [get]}] => cluster-scoped

@@ -9,6 +9,13 @@ const COUNT: &str = "count";
 
 /// Returns how the objects differ from an expected one. Without a name, it stands for those of `found` that have its labels.
 pub(crate) fn unmet(expected: &Value, found: &[Value]) -> Vec<String> {
+    // Any absence there would hold, even for a key that the Secret has.
+    if text(expected, "/kind") == "Secret" && expected["stringData"].is_object() {
+        return vec![format!(
+            "{}: a stored Secret has no `stringData`; expect `data`, with values in base64",
+            kind_and_name(expected)
+        )];
+    }
     if !text(expected, "/metadata/name").is_empty() {
         return match found.first() {
             None => vec![format!(
@@ -205,6 +212,18 @@ mod tests {
                 "{found}"
             );
         }
+    }
+
+    #[test]
+    fn a_secret_is_not_expected_by_its_string_data() {
+        let found = json!({"kind": "Secret", "metadata": {"name": "a"}, "data": {"x": "eA=="}});
+        let expected =
+            json!({"kind": "Secret", "metadata": {"name": "a"}, "stringData": {"x": null}});
+        assert!(
+            unmet(&expected, &[found])
+                .concat()
+                .contains("expect `data`")
+        );
     }
 
     #[test]

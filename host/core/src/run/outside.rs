@@ -153,7 +153,7 @@ impl Run {
             Chain::Deletion => "give up the cleanup with `configurator release`",
         };
         let advice = format!(
-            "the request {name:?}{others} has succeeded before, and each retry gets its stored answer; if that is the cause, run `configurator retry {} --object {} --resend {:?}`, or {other_way}",
+            "the request {name:?}{others} has succeeded before, and each retry gets its stored answer; if that is the cause, run `configurator retry {} --object {} --resend {:?}`, which may take effect twice, or {other_way}",
             self.configurator.key,
             member.key,
             name.strip_prefix("send#").unwrap_or(name),

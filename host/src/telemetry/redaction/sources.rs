@@ -24,6 +24,18 @@ use crate::objects::text;
 /// The number of notes that a machine keeps. A machine may get a new token in each entry.
 const MAX_NOTES: usize = 256;
 
+/// The fields in which a server hands out a credential, at the top of its response.
+const CREDENTIAL_FIELDS: [&str; 8] = [
+    "access_token",
+    "refresh_token",
+    "id_token",
+    "token",
+    "password",
+    "secret",
+    "client_secret",
+    "api_key",
+];
+
 /// A place that may hold secrets.
 #[derive(Clone)]
 pub(crate) enum Source {
@@ -39,7 +51,7 @@ pub(crate) enum Source {
     Secret(Document),
     /// The value of a header with a credential.
     Header(String),
-    /// An HTTP body that may be the response to an OAuth login.
+    /// An HTTP body that may hand out a credential, as an OAuth login does.
     Login(Vec<u8>),
     /// The body of a TokenReview.
     Review(Document),
@@ -157,7 +169,8 @@ impl Source {
                     }),
             );
             if let Some(response) = &result.http_response
-                && memchr::memmem::find(&response.body, b"_token\"").is_some()
+                && (CREDENTIAL_FIELDS.iter())
+                    .any(|field| memchr::memmem::find(&response.body, field.as_bytes()).is_some())
             {
                 sources.push(Self::Login(response.body.clone()));
             }
@@ -304,8 +317,8 @@ impl Redactor {
                 }
                 Source::Login(body) => {
                     let body: Value = serde_json::from_slice(body).unwrap_or_default();
-                    for field in ["/access_token", "/refresh_token", "/id_token"] {
-                        collect(field, text(&body, field), &mut found);
+                    for field in CREDENTIAL_FIELDS {
+                        collect(field, body[field].as_str().unwrap_or_default(), &mut found);
                     }
                 }
             }

@@ -345,7 +345,7 @@ fn each_source_gives_its_values_a_reach_that_a_note_preserves() {
         Source::Secret(document(json!([{"op": "add", "path": "/stringData/a", "value": "patch1"}]))),
         Source::Returned(document(json!({"user": "public2", "pin": 123456}))),
         Source::Header("Bearer header1".into()),
-        Source::Login(br#"{"access_token": "login1", "next_token": "public3"}"#.into()),
+        Source::Login(br#"{"access_token": "login1", "token": "login2", "next_token": "public3"}"#.into()),
     ]);
     let mut later = Redactor::default();
     assert_eq!(
@@ -355,7 +355,7 @@ fn each_source_gives_its_values_a_reach_that_a_note_preserves() {
         ]),
         None
     );
-    expect![[r#"[{}, {"swordfish"}, {"////////", "123456", "header1", "hunter22", "inner1", "listed1", "login1", "patch1", "pg://a:b@db", "token1", "{\"auth\":\"inner1\",\"x\":\"other1\"}", "ÿÿÿÿÿÿ"}, {}]"#]]
+    expect![[r#"[{}, {"swordfish"}, {"////////", "123456", "header1", "hunter22", "inner1", "listed1", "login1", "login2", "patch1", "pg://a:b@db", "token1", "{\"auth\":\"inner1\",\"x\":\"other1\"}", "ÿÿÿÿÿÿ"}, {}]"#]]
         .assert_eq(&format!("{:?}", later.secrets));
 }
 
