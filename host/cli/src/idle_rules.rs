@@ -348,6 +348,7 @@ extension: [{extensions: [a], targets: [], verbs: [get]}] => list of targets"#;
     fn check(text: &str, is_cluster: bool, expected: &str) {
         let known = [
             ("", "Node", false),
+            ("", "Pod", true),
             ("apps", "Deployment", true),
             ("rbac.authorization.k8s.io", "Role", true),
         ]
