@@ -10,7 +10,9 @@ const COUNT: &str = "count";
 /// Returns how the objects differ from an expected one. Without a name, it stands for those of `found` that have its labels.
 pub(crate) fn unmet(expected: &Value, found: &[Value]) -> Vec<String> {
     // Any absence there would hold, even for a key that the Secret has.
-    if text(expected, "/kind") == "Secret" && expected["stringData"].is_object() {
+    if text(expected, "/kind") == "Secret"
+        && expected.get("stringData").is_some_and(Value::is_object)
+    {
         return vec![format!(
             "{}: a stored Secret has no `stringData`; expect `data`, with values in base64",
             kind_and_name(expected)

@@ -318,7 +318,7 @@ impl Redactor {
                 Source::Login(body) => {
                     let body: Value = serde_json::from_slice(body).unwrap_or_default();
                     for field in CREDENTIAL_FIELDS {
-                        collect(field, body[field].as_str().unwrap_or_default(), &mut found);
+                        collect(field, text(&body, &format!("/{field}")), &mut found);
                     }
                 }
             }
