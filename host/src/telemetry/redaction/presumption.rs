@@ -9,6 +9,18 @@ const CREDENTIAL_PARTS: &str =
     "apikey authorization cookie credential passcode passphrase passw pwd secret token";
 /// The whole words that do so.
 const CREDENTIAL_WORDS: &str = "keys otp pin psk pw salt seed";
+/// The ends of the names of the fields in which a server hands out a credential. A plain `key` is usually an id there.
+const CREDENTIAL_ENDS: [&str; 9] = [
+    "token",
+    "password",
+    "passphrase",
+    "secret",
+    "apikey",
+    "privatekey",
+    "secretkey",
+    "secretaccesskey",
+    "secretid",
+];
 /// The words that make a following `key` or `token` harmless.
 const HARMLESS_KINDS: &str = "cache continuation continue idempotency next page pagination paging partition public routing sync";
 /// The last words of keys that only describe a credential, such as `token_url`.
@@ -52,6 +64,15 @@ pub(super) fn is_credential(key: &str) -> bool {
                 || word == "session" && last == "id")
     });
     last == "auth" || has_mark && !lists(DESCRIPTIONS, last)
+}
+
+/// Returns whether a text ends like the name of a credential in a response, whatever its case and its separators.
+pub(super) fn ends_like_a_credential(text: &[u8]) -> bool {
+    let letters = text.iter().rev().filter(|byte| !b"-_".contains(byte));
+    CREDENTIAL_ENDS.iter().any(|end| {
+        let last = letters.clone().take(end.len()).map(u8::to_ascii_lowercase);
+        last.eq(end.bytes().rev())
+    })
 }
 
 /// Returns whether a text looks like a word of a language: short, pronounceable, and not in mixed case.

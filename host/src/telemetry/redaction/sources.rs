@@ -17,24 +17,12 @@ use serde_json::{Value, json};
 use super::echoes::repeated_lines;
 use super::encodings::latin1;
 use super::matcher::CUT;
-use super::presumption::{is_credential, is_word, reach_of};
+use super::presumption::{ends_like_a_credential, is_credential, is_word, reach_of};
 use super::{MAX_MESSAGE, Reach, Redactor, commands, for_each_text, trimmed};
 use crate::objects::text;
 
 /// The number of notes that a machine keeps. A machine may get a new token in each entry.
 const MAX_NOTES: usize = 256;
-
-/// The fields in which a server hands out a credential, at the top of its response.
-const CREDENTIAL_FIELDS: [&str; 8] = [
-    "access_token",
-    "refresh_token",
-    "id_token",
-    "token",
-    "password",
-    "secret",
-    "client_secret",
-    "api_key",
-];
 
 /// A place that may hold secrets.
 #[derive(Clone)]
@@ -169,8 +157,9 @@ impl Source {
                     }),
             );
             if let Some(response) = &result.http_response
-                && (CREDENTIAL_FIELDS.iter())
-                    .any(|field| memchr::memmem::find(&response.body, field.as_bytes()).is_some())
+                && memchr::memchr_iter(b'"', &response.body)
+                    .filter_map(|quote| response.body.get(..quote))
+                    .any(ends_like_a_credential)
             {
                 sources.push(Self::Login(response.body.clone()));
             }
@@ -317,9 +306,11 @@ impl Redactor {
                 }
                 Source::Login(body) => {
                     let body: Value = serde_json::from_slice(body).unwrap_or_default();
-                    for field in CREDENTIAL_FIELDS {
-                        collect(field, text(&body, &format!("/{field}")), &mut found);
-                    }
+                    for_each_text("", &body, &mut |key, value| {
+                        if ends_like_a_credential(key.as_bytes()) && is_credential(key) {
+                            collect(key, value, &mut found);
+                        }
+                    });
                 }
             }
         }

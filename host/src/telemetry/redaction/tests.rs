@@ -4,6 +4,7 @@ use configurator_background::work::Background;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::plan::{PlannedAction, PlannedStep};
 use configurator_core::request::{OnError, Request, SecretRequest, SecretVerb};
+use configurator_core::result::HttpResponse;
 use configurator_core::time::Timestamp;
 use expect_test::expect;
 use serde_json::json;
@@ -373,5 +374,32 @@ async fn only_large_work_leaves_the_thread_and_never_in_a_simulation() {
             .run((&background, Default::default()), text, thread)
             .await;
         assert_eq!(used == thread(&redactor), stays);
+    }
+}
+
+#[test]
+fn a_response_hands_out_credentials_at_any_depth_and_in_any_spelling() {
+    for (body, is_secret) in [
+        (r#"{"data": {"token": "x7Kq92mZ"}}"#, true),
+        (r#"[{"apiKey" : "x7Kq92mZ"}]"#, true),
+        (r#"{"AccessKey": {"SecretAccessKey": "x7Kq92mZ"}}"#, true),
+        (r#"{"auth": {"client_token": "x7Kq92mZ"}}"#, true),
+        (r#"{"key": "x7Kq92mZ", "token": ""}"#, false),
+        (r#"{"page": {"nextPageToken": "x7Kq92mZ"}}"#, false),
+        (r#"{"token": {"id": "x7Kq92mZ"}}"#, false),
+    ] {
+        let result = RequestResult {
+            http_response: Some(HttpResponse {
+                status: 200,
+                headers: Vec::new(),
+                body: body.into(),
+            }),
+            sink: SinkName::Http,
+            query_objects: Vec::new(),
+            ..secret("null")
+        };
+        let mut redactor = Redactor::default();
+        redactor.learn_from(&Source::of_exchange([].into_iter(), &[result]));
+        assert_eq!(redactor.redact("x7Kq92mZ") == REDACTED, is_secret, "{body}");
     }
 }
