@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 
 use crate::connection::ConnectionArgs;
 use crate::manifests::{self, Manifest};
-use crate::{input, rbac};
+use crate::{input, rbac, validate};
 
 /// The most that Kubernetes stores in a ConfigMap.
 const MAX_CONFIG_MAP: usize = 1 << 20;
@@ -53,7 +53,7 @@ pub struct PackArgs {
 /// ConfigMap that holds the chart.
 ///
 /// # Errors
-/// Fails, and prints nothing, if a module is a component or does not fit.
+/// Fails, and prints nothing, if a module is a component or does not fit, or if `--all` finds an invalid Configurator.
 pub fn pack(args: &PackArgs) -> Result<ExitCode> {
     let paths = &args.file;
     let read = match args.all {
@@ -83,6 +83,8 @@ pub fn pack(args: &PackArgs) -> Result<ExitCode> {
         .map(|manifest| configurator_yaml::to_string(&manifest.object));
     let mut documents = documents.collect::<Result<Vec<_>, _>>()?;
     if args.all {
+        // kubectl would install the roles, and then refuse the Configurator.
+        validate::check(&all)?;
         // A Configurator starts at once if its roles exist.
         let account = (args.namespace.as_str(), args.service_account.as_deref());
         let first = all

@@ -32,6 +32,7 @@ create() {
   grep -q '^kind: ClusterRoleBinding' ../packed.yaml
   grep -q "name: $HANDLER" ../packed.yaml
   configurator validate ../packed.yaml
+  HANDLER=configurator.yaml mistake 's/^spec:$/spec:\n  concurency: 2/' 'concurency' configurator pack --all -f .
 }
 
 in_python() {

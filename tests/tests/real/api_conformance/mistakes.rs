@@ -125,7 +125,7 @@ async fn both_servers_refuse_the_same_updates() -> Result<()> {
         let path = |part: &str| format!("{all}/{own}{part}?fieldManager=author&force=true");
         let mut writes = vec![(path(""), manifest.clone())];
         writes.extend(status.map(|status| {
-            let body = json!({"apiVersion": manifest["apiVersion"], "kind": manifest["kind"], "status": status});
+            let body = json!({"apiVersion": manifest["apiVersion"], "kind": manifest["kind"], "metadata": {"name": own}, "status": status});
             (path("/status"), body)
         }));
         for (path, body) in writes {
