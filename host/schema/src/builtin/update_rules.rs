@@ -1,5 +1,7 @@
 //! The fields of built-in kinds that an update must not change, apart from those of workloads.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 
 use super::rules::Report;
@@ -27,7 +29,7 @@ pub(super) fn validate(report: &mut Report, (group, kind): (&str, &str), new: &V
             volume(report, new, old);
             &["spec.volumeMode"]
         }
-        ("", "ResourceQuota") => &["spec.scopes"],
+        ("", "ResourceQuota") if scopes(new) != scopes(old) => &["spec.scopes"],
         ("networking.k8s.io", "IngressClass") => &["spec.controller"],
         ("storage.k8s.io", "StorageClass") => &[
             "parameters",
@@ -50,6 +52,12 @@ fn at<'a>(object: &'a Value, path: &str) -> Option<&'a Value> {
     let is_empty = found.as_array().is_some_and(Vec::is_empty)
         || found.as_object().is_some_and(serde_json::Map::is_empty);
     (!is_empty).then_some(found)
+}
+
+/// Returns the scopes of a quota, whose order and repetitions mean nothing.
+fn scopes(quota: &Value) -> BTreeSet<&str> {
+    let scopes = at(quota, "spec.scopes").and_then(Value::as_array);
+    BTreeSet::from_iter(scopes.into_iter().flatten().filter_map(Value::as_str))
 }
 
 fn claim(report: &mut Report, new: &Value, old: &Value) {

@@ -5,6 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
+use configurator_tests::controlplane::ServerAction;
 use configurator_tiers::data;
 use futures::{StreamExt as _, stream};
 use serde_json::{Value, json};
@@ -94,7 +95,11 @@ async fn both_servers_refuse_the_same_updates() -> Result<()> {
     let mut manifests = parse(include_bytes!("mistakes.yaml"))?;
     manifests.extend(parse(include_bytes!("updates.yaml"))?);
     manifests.retain(|one| one["kind"] != "CustomResourceDefinition");
-    let (_plane, servers) = Servers::start().await?;
+    let (plane, servers) = Servers::start().await?;
+    // Its volume controller would find the bound claims lost.
+    plane
+        .command(ServerAction::Pause, "kube-controller-manager")
+        .await?;
     let (mut refused, mut failures) = (BTreeSet::new(), Vec::new());
     for (index, mut manifest) in manifests.into_iter().enumerate() {
         let own = match text(&manifest, "/kind") {
