@@ -57,6 +57,8 @@ pub struct ControlPlaneOptions {
     pub kubernetes: bool,
     /// True if kube-controller-manager runs with the API.
     pub controllers: bool,
+    /// True if kube-controller-manager keeps its default rate limit.
+    pub rate_limit: bool,
     /// The number of members of the config store's etcd: 0, 1 or 3.
     pub stores: u8,
     /// True if Vault runs.
@@ -78,6 +80,7 @@ impl Default for ControlPlaneOptions {
         Self {
             kubernetes: true,
             controllers: true,
+            rate_limit: false,
             stores: 1,
             vault: true,
             standby: false,
@@ -94,6 +97,7 @@ impl ControlPlaneOptions {
     pub const API: Self = Self {
         kubernetes: true,
         controllers: false,
+        rate_limit: false,
         stores: 0,
         vault: false,
         standby: false,
@@ -348,6 +352,7 @@ impl ControlPlane {
         launcher
             .arg(format!("-kubernetes={}", options.kubernetes))
             .arg(format!("-controllers={}", options.controllers))
+            .arg(format!("-rate-limit={}", options.rate_limit))
             .arg(format!("-kwok={}", options.kwok))
             .arg(format!("-audit={}", options.audit))
             .arg(format!("-stores={}", options.stores))

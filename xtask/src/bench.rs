@@ -137,6 +137,12 @@ struct Peers {
     /// Run the handlers of the workloads with `instancePolicy: Reuse`.
     #[arg(long)]
     reuse: bool,
+    /// In `set`, run one host without shards. By default, two hosts share 16 shards, as the chart installs them.
+    #[arg(long)]
+    no_shards: bool,
+    /// In `set`, keep the default rate limit of kube-controller-manager, which slows its garbage collector down.
+    #[arg(long)]
+    rate_limit: bool,
     /// Measure this build of the program. `--profile` then applies only to the benchmark, which contains the peer kube-rs and the host of
     /// `allocations`.
     #[arg(long, value_name = "FILE")]
@@ -188,6 +194,8 @@ impl Peers {
         ];
         arguments.extend(self.keep.then(|| "keep".to_owned()));
         arguments.extend(self.converge_only.then(|| "converge-only".to_owned()));
+        arguments.extend(self.no_shards.then(|| "no-shards".to_owned()));
+        arguments.extend(self.rate_limit.then(|| "rate-limit".to_owned()));
         arguments.extend(self.reuse.then(|| "reuse".to_owned()));
         arguments.extend(program.map(|file| format!("program={}", file.display())));
         Ok(arguments)

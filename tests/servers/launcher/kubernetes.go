@@ -100,14 +100,18 @@ func (p *plane) startKubernetes(etcd string) error {
 	if !p.options.controllers {
 		return apiserver.await(startupTimeout, p.probe(p.client, url+"/api/v1/namespaces/default", adminToken))
 	}
+	// The default of 20 requests per second would slow down garbage collection and namespace deletion.
+	rate, burst := "500", "1000"
+	if p.options.rateLimit {
+		rate, burst = "20", "30"
+	}
 	manager := p.add("kube-controller-manager", p.options.programs.ControllerManager,
 		// By default, the server creates this folder below /usr.
 		"--flex-volume-plugin-dir="+a.path("volume-plugins"),
 		"--kubeconfig="+a.path("controller-manager.kubeconfig"), "--leader-elect=false",
 		"--service-account-private-key-file="+a.path("sa.key"), "--root-ca-file="+a.path("ca.crt"),
 		"--use-service-account-credentials=true", "--secure-port=0",
-		// The default of 20 requests per second would slow down garbage collection and namespace deletion.
-		"--kube-api-qps=500", "--kube-api-burst=1000")
+		"--kube-api-qps="+rate, "--kube-api-burst="+burst)
 	if err := manager.start(); err != nil {
 		return err
 	}

@@ -36,6 +36,7 @@ type options struct {
 	postgres    bool
 	s3          bool
 	saveCPU     bool
+	rateLimit   bool
 	// node is the folder with all programs of a cluster that has a kubelet.
 	node string
 	// images are the images of that node, each as NAME=ARCHIVE.
@@ -56,6 +57,7 @@ func parseOptions() (options, error) {
 	flag.BoolVar(&o.postgres, "postgres", false, "start PostgreSQL")
 	flag.BoolVar(&o.s3, "s3", false, "start SeaweedFS")
 	flag.BoolVar(&o.saveCPU, "save-cpu", true, "trade memory and durability for CPU time; unfair in a benchmark")
+	flag.BoolVar(&o.rateLimit, "rate-limit", false, "keep the default rate limit of kube-controller-manager")
 	flag.StringVar(&o.node, "node", "", "run real Pods, with the programs in this folder")
 	flag.Func("image", "load the image NAME=ARCHIVE into the node", func(image string) error {
 		o.images = append(o.images, image)

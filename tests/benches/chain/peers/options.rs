@@ -16,6 +16,8 @@ pub struct Options {
     pub program: PathBuf,
     pub reuses_instances: bool,
     pub only_converges: bool,
+    pub has_shards: bool,
+    pub has_rate_limit: bool,
     pub updates_baseline: bool,
 }
 
@@ -32,6 +34,8 @@ impl Options {
                 .map_or_else(|| target_path("configurator"), PathBuf::from),
             reuses_instances: has("reuse"),
             only_converges: has("converge-only"),
+            has_shards: !has("no-shards"),
+            has_rate_limit: has("rate-limit"),
             updates_baseline: has("keep"),
         })
     }

@@ -70,16 +70,23 @@ impl<'a> Peer<'a> {
         }
     }
 
-    /// Starts one host, or one process of another framework for each controller.
+    /// Starts the hosts, or one process of another framework for each controller.
     pub fn start(&self) -> Result<Processes> {
         let (mut running, mut metrics) = (Vec::new(), None);
         if let Some(host) = &self.host {
-            let address = metrics.insert(free_address()?).to_string();
-            let mut program = host::program(self.info, self.options, &host.folder);
-            if self.workload == Workload::Set {
-                program = program.arg("--cluster-store");
+            let is_set = self.workload == Workload::Set;
+            let has_shards = is_set && self.options.has_shards;
+            for _ in 0..if has_shards { 2 } else { 1 } {
+                let address = metrics.insert(free_address()?).to_string();
+                let mut program = host::program(self.info, self.options, &host.folder);
+                if is_set {
+                    program = program.arg("--cluster-store");
+                }
+                if has_shards {
+                    program = program.arg("--shards").arg("16");
+                }
+                running.push(program.arg("--metrics-listen").arg(address).start()?);
             }
-            running.push(program.arg("--metrics-listen").arg(address).start()?);
         } else {
             for namespace in self.workload.namespaces() {
                 running.push(Running::start(self.command(&namespace)?)?);
@@ -172,9 +179,10 @@ impl Processes {
         loop {
             log.read_into(&mut requests)?;
             let cpu = self.cpu_time()?;
-            polls.push((requests.total, cpu));
+            let total = requests.total - requests.for_leases;
+            polls.push((total, cpu));
             if let Some(&(earlier_total, earlier_cpu)) = polls.iter().nth_back(IDLE_POLLS)
-                && requests.total == earlier_total
+                && total == earlier_total
                 && cpu - earlier_cpu <= IDLE_CPU
                 && requests.watched.contains("configmaps")
                 && requests

@@ -16,6 +16,8 @@ pub struct Requests {
     pub total: usize,
     /// The reads and writes of single objects of the workload.
     pub for_objects: usize,
+    /// The requests for Leases, which an idle host sends too.
+    pub for_leases: usize,
     /// The resources for which a watch has started.
     pub watched: BTreeSet<String>,
 }
@@ -53,6 +55,7 @@ impl AuditLog {
                 continue;
             }
             requests.total += 1;
+            requests.for_leases += usize::from(event.object_ref.resource == "leases");
             if is_watch {
                 requests.watched.insert(event.object_ref.resource);
             } else if event.verb != "list" && super::objects::is_workload(&event.object_ref.name) {

@@ -34,6 +34,7 @@ type Figures = [f64; COLUMNS.len()];
 pub async fn compare(options: &Options, size: usize) -> Result<()> {
     let servers = ControlPlaneOptions {
         audit: true,
+        rate_limit: options.has_rate_limit,
         ..ControlPlaneOptions::CLUSTER
     };
     let plane = ControlPlane::start(&servers).await?;
