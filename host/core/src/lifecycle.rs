@@ -101,6 +101,10 @@ pub struct SetFacts {
     pub is_orphaning: bool,
     /// True if an inspection has found no inventory. Only a run of this host can create one.
     pub lacks_inventory: bool,
+    /// True if the owner is deleted and this host has deleted its inventory. No host creates another.
+    pub has_ended: bool,
+    /// True if a cleanup already removes the finalizer of such an owner, so that its disappearance needs no second one.
+    pub is_cleaned: bool,
 }
 
 /// The facts about one attempt.
@@ -231,6 +235,11 @@ impl<P: Parts> ObjectRecord<P> {
         let (mut remains, mut endings) = (Self::default(), Vec::new());
         match occasion {
             Occasion::HandOver | Occasion::Restore => endings.push(Ending::Failure),
+            Occasion::Deletion if set.is_cleaned => {
+                endings.push(Ending::AllRecords(ledger.take()));
+                remains.retrying = retrying.filter(|_| finalizer.is_releasing);
+                remains.finalizer.is_releasing = finalizer.is_releasing;
+            }
             Occasion::Deletion => {
                 endings.push(Ending::AllRecords(ledger.take()));
                 if uses_finalizer {
@@ -240,6 +249,8 @@ impl<P: Parts> ObjectRecord<P> {
                     remains.finalizer = finalizer;
                     // An owner that is only deselected keeps its members, and may be deleted later.
                     remains.set.is_orphaning = set.is_orphaning;
+                    remains.set.has_ended = set.has_ended;
+                    remains.set.is_cleaned = set.has_ended && name == Name::Own;
                 }
             }
             Occasion::LostFinalizer => {
@@ -300,6 +311,8 @@ impl<P: Parts> ObjectRecord<P> {
                 set: SetFacts {
                     is_orphaning: false,
                     lacks_inventory: false,
+                    has_ended: _,
+                    is_cleaned: false,
                 },
                 attempt: _,
                 stable_failure: None,

@@ -90,6 +90,13 @@ impl ReadCache {
         objects.first()?.json.clone()
     }
 
+    /// Returns an object if a running watch has it. Unlike [`peek`](Self::peek), starts no watch and makes nothing depend on the object.
+    pub(crate) fn glance(&self, resource: &ApiResource, key: &ObjectRef) -> Option<Document> {
+        let cache = self.active()?;
+        let objects = cache.look_up(&cache.status_of(resource, key), &[])?;
+        objects.first()?.json.clone()
+    }
+
     /// Counts a write that the caller has skipped.
     pub(crate) fn count_skipped_write(&self) {
         if let Some(cache) = &self.0 {

@@ -250,7 +250,10 @@ impl Finalizer {
 
     /// Removes the finalizer. Returns a resource version at which the object no longer has it.
     async fn remove(&self, key: &ObjectRef, uid: &str) -> Result<Option<u64>, Fault> {
-        let changed = self.change(key, uid, None, None, |metadata| {
+        let observed = self.cache.glance(&self.resource, key);
+        let observed = observed.and_then(|object| object.read::<ObservedObject>().ok());
+        let observed = observed.filter(|object| object.metadata.uid.as_deref() == Some(uid));
+        let changed = self.change(key, uid, observed, None, |metadata| {
             let mut finalizers = metadata.finalizers.clone().unwrap_or_default();
             let before = finalizers.len();
             finalizers.retain(|name| *name != self.name);

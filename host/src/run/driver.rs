@@ -123,6 +123,7 @@ pub(crate) async fn drive(
         own_writes: Vec::new(),
         has_written: false,
         has_reported: false,
+        conditions_due_at: None,
         has_reconciled: false,
         needs_mark: false,
         has_faulty_entry: false,
@@ -157,6 +158,8 @@ struct Driver {
     has_written: bool,
     /// True once the statuses and conditions of this attempt are written.
     has_reported: bool,
+    /// The time by which another run must write the conditions that this one has deferred.
+    conditions_due_at: Option<Timestamp>,
     /// True if the run has worked on the object's set since it started or resumed.
     has_reconciled: bool,
     /// True once the run has had an effect that a restore must not lose or repeat.
@@ -428,7 +431,12 @@ impl Driver {
             own_writes: self.own_writes,
             has_written: self.has_written,
             holds_readiness: self.holds_readiness,
-            requeue_at: self.run.requeue_at(),
+            requeue_at: (self
+                .run
+                .requeue_at()
+                .into_iter()
+                .chain(self.conditions_due_at))
+            .min(),
             has_phases_left: self.run.has_phases_left(),
             run: self.run,
         }

@@ -68,6 +68,30 @@ impl RunContext {
         self.update_status(update, cached).await
     }
 
+    /// Returns whether a successful run would only move the host's conditions to a new generation of the object.
+    pub(crate) fn only_confirms_generation(
+        &self,
+        configurator: &Configurator,
+        member: &RunMember,
+        fields: Option<&Value>,
+    ) -> bool {
+        let Some(cached) = self.cache.glance(&self.resource, &member.key) else {
+            return false;
+        };
+        let (cached, manager) = (
+            cached.to_value(),
+            field_manager::of_status(&configurator.key),
+        );
+        let owned = managed_fields::owned_through("status", &manager, &cached);
+        let stored = owned.get("status").unwrap_or(&Value::Null);
+        let generation = member.object.to_value();
+        let generation = generation.pointer("/metadata/generation");
+        objects::text(&cached, "/metadata/uid") == member.uid
+            && generation.is_some()
+            && generation != stored.get("observedGeneration")
+            && fields.is_none_or(|fields| conditions::rest(fields) == conditions::rest(stored))
+    }
+
     /// Writes the conditions of an object that does not run. Bypasses the cache, whose read would count as a dependency of a run.
     pub(crate) async fn report_outside_run(
         &self,

@@ -438,7 +438,7 @@ impl<'a> MemberActions<'a> {
                 let version = prepared.version.filter(|_| *is_marked_for_pruning);
                 let version = version.map(|version| version.to_string());
                 let operation = requests.delete(member, uid, version.as_deref(), *purpose)?;
-                match self.send(key, &operation).await {
+                match self.fetch_object(key, &operation).await {
                     Err(fault)
                         if !matches!(
                             fault.kind,
@@ -447,7 +447,17 @@ impl<'a> MemberActions<'a> {
                     {
                         Err(fault)
                     }
-                    _ => self.observe(member).await,
+                    Ok(None) | Err(_) => self.observe(member).await,
+                    // The server answers with a status or with the object, which has a timestamp unless it is gone.
+                    Ok(Some(response)) => {
+                        let remains = object_in(&response).filter(|object| {
+                            !text(object, "/metadata/deletionTimestamp").is_empty()
+                        });
+                        Ok(ActionOutcome::Observed(
+                            remains.map(Box::new),
+                            ReadSource::Read,
+                        ))
+                    }
                 }
             }
             PreparedStep::Release(release) => self.release(member, *release).await,

@@ -187,22 +187,27 @@ impl IdleSet {
 
     /// Restores the known member states into a reloaded set. The host must read a member again if it may have changed.
     pub(super) fn restore(self, set: &mut LiveSet, hasher: &RandomState, now: Timestamp) {
-        let Some(desired) = &set.desired else {
-            return;
-        };
         let mut known: HashMap<u64, IdleMember> = self
             .members
             .into_iter()
             .filter(|member| !member.is_stale)
             .map(|member| (member.key, member))
             .collect();
-        let checked = desired.checked.clone();
-        for (graph_entry, entry) in checked.graph.entries().iter().zip(&desired.entries) {
-            let key = &graph_entry.key;
+        // A deletion has no entries, and goes by the inventory.
+        let members: Vec<(MemberKey, Option<String>)> = match &set.desired {
+            Some(desired) => (desired.members().zip(&desired.entries))
+                .map(|((_, key, _), entry)| (key.clone(), Some(entry.digest.clone())))
+                .collect(),
+            None => (set.members.inventory())
+                .map(|(key, _)| (key.clone(), None))
+                .collect(),
+        };
+        for (key, digest) in members {
+            let key = &key;
             let Some(idle) = known.remove(&hasher.hash_one(key)) else {
                 continue;
             };
-            if idle.digest != hasher.hash_one(&entry.digest) {
+            if (digest.as_ref()).is_some_and(|digest| idle.digest != hasher.hash_one(digest)) {
                 continue;
             }
             let member = set.members.get_mut(key);
@@ -224,7 +229,7 @@ impl IdleSet {
                 unready_since: now,
             }));
             let seen = MemberSnapshot {
-                digest: Some(entry.digest.clone()),
+                digest,
                 ..idle.seen
             };
             set.seen.insert(key.clone(), seen);
@@ -246,6 +251,8 @@ impl IdleMember {
         if is_same {
             self.seen = MemberSnapshot {
                 digest: None,
+                refers_to_owner: self.seen.refers_to_owner,
+                is_of_release: self.seen.is_of_release,
                 ..seen
             };
         }

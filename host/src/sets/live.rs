@@ -92,8 +92,10 @@ pub(crate) struct LiveSet {
     pub(super) surroundings: Surroundings,
     /// True once a copy of the inventory is stored for the successor of the Configurator.
     pub(super) has_copy: bool,
-    /// True once the deletion of all members has started.
-    is_terminating: bool,
+    /// True if the latest attempt has written a member that its handler had read.
+    pub(super) has_outdated_read: bool,
+    /// True if the latest run was allowed to leave the owner's conditions to the next one.
+    pub(super) has_deferred: bool,
 }
 
 /// The entries that a handler returned.
@@ -245,7 +247,8 @@ impl LiveSet {
             retried_at: None,
             surroundings: Surroundings::default(),
             has_copy: false,
-            is_terminating: false,
+            has_outdated_read: false,
+            has_deferred: false,
         }
     }
 
@@ -294,7 +297,7 @@ impl LiveSet {
 
     /// Prepares the deletion of all members. Later calls keep the backoffs of rejected deletions.
     pub(super) fn start_termination(&mut self) {
-        if !std::mem::replace(&mut self.is_terminating, true) {
+        if !std::mem::replace(&mut self.stored.is_terminating, true) {
             self.forget_writes(|_| true);
         }
     }
@@ -709,7 +712,8 @@ impl LiveSet {
         let observation = &mut self.members.get_mut(key).observation;
         observation.is_busy = false;
         observation.rejection = rejection;
-        if is_invalidated {
+        // An action that has found the member gone agrees with the event.
+        if is_invalidated && observation.found != Presence::Absent {
             observation.rejection = None;
             observation.found = Presence::Unknown;
         }

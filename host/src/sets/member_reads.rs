@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
+use configurator_core::field_manager::finalizer_of;
 use configurator_core::graph::entry::OnExisting;
 use configurator_core::graph::member::{Inventory, MemberKey};
 use configurator_core::graph::members::Members;
@@ -31,7 +32,7 @@ use super::registry::Sets;
 use super::requests::MemberRequests;
 use super::storage::SetStorage;
 use crate::clock::SharedClock;
-use crate::objects::text;
+use crate::objects::{items, text};
 
 /// A plan with the results of its reads of members.
 pub(crate) struct AnsweredReads {
@@ -215,11 +216,25 @@ impl<'a> MemberReader<'a> {
                 return Ok(Some(found));
             }
         }
+        // One read shows that a new owner has no members. Only the loss of an inventory needs its sequence number.
+        if self.is_new(owner) && !self.sets.inventories.exists(&named).await? {
+            return Ok(Some(find(&self.storage.unsaved(&named))));
+        }
         match Box::pin(self.storage.try_load(&named)).await {
             Ok(set) => Ok(Some(find(&set))),
             Err(LoadError::Damaged(_)) if reason_of(&owner.object.to_value()).is_some() => Ok(None),
             Err(error) => Err(error.into_fault()),
         }
+    }
+
+    /// Returns whether an owner shows that it has had no set yet.
+    fn is_new(&self, owner: &RunMember) -> bool {
+        let configurator = self.run.configurator();
+        let finalizer = finalizer_of(&configurator.key);
+        configurator.watch.fields.keeps_all()
+            && !configurator.has_namespace_sets()
+            && !(items(&owner.object.to_value(), "/metadata/finalizers").iter())
+                .any(|name| *name == finalizer)
     }
 
     /// Returns `None` if the entry has no object, or would refuse it.

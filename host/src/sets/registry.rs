@@ -300,7 +300,16 @@ impl Sets {
     /// # Errors
     /// Fails if the API request fails.
     pub(crate) async fn has_inventory(&self, owner: &ObjectRef, uid: &str) -> Result<bool, Fault> {
-        self.inventories.exists(&identity(owner, uid)).await
+        Ok(
+            !self.facts.get(uid).has_ended
+                && self.inventories.exists(&identity(owner, uid)).await?,
+        )
+    }
+
+    /// Forgets the set of a deleted owner, whose inventory this host has just deleted.
+    pub(super) fn end(&self, uid: &str) {
+        self.forget(uid);
+        self.facts.update(uid, |facts| facts.has_ended = true);
     }
 
     /// Returns whether an earlier Configurator with the same name has kept the set of an owner, and this host has yet to take it back.
@@ -399,6 +408,18 @@ impl Sets {
         let state = self.state();
         let slot = state.sets.get(uid);
         slot.is_some_and(|slot| matches!(slot.set, SetLocation::AtRest(_)))
+    }
+
+    /// Returns whether a run that has just succeeded may leave the owner's conditions to the next one, because it has changed a member
+    /// that its handler had read. Never allows that twice in a row, since a handler may change that member in every run.
+    pub(crate) fn defers_conditions(&self, uid: &str) -> bool {
+        let mut state = self.state();
+        let Some(SetLocation::AtRest(set)) = state.sets.get_mut(uid).map(|slot| &mut slot.set)
+        else {
+            return false;
+        };
+        set.has_deferred = std::mem::take(&mut set.has_outdated_read) && !set.has_deferred;
+        set.has_deferred
     }
 
     /// Returns whether the status of a set may be outdated, or `None` if this host does not know the set. No run may have the set.

@@ -144,6 +144,13 @@ impl<'a> Attempt<'a> {
                     set.edit_receipt(&prepared.key, |receipt| receipt.replicas = count);
                     must_save |= set.stored.receipts.is_unsaved;
                 }
+                if let PreparedStep::Create(entry) | PreparedStep::Update { entry, .. } =
+                    &prepared.step
+                {
+                    let reads = &self.run.member_reads().got;
+                    set.has_outdated_read |=
+                        (entry.declared()).is_some_and(|entry| reads.contains_key(&entry.name));
+                }
                 set.members.get_mut(&prepared.key).observation.is_busy = true;
                 Some(actions.perform(prepared, starts.wait()))
             }));

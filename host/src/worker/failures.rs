@@ -122,6 +122,8 @@ impl Worker {
             return;
         }
         if fault.is_some() {
+            self.records()
+                .update(&uid, |record| record.set.is_cleaned = false);
             return self.leave(&key, &uid, Occasion::Deletion, None);
         }
         let actions = self.queue.gone_unwatched(&key, uid, self.now());

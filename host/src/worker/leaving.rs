@@ -25,10 +25,11 @@ impl Worker {
             name: self.user_of(key, uid),
             uses_finalizer: context.finalizer.is_some(),
         };
-        let endings = context.objects.open(uid, |record| {
+        let (endings, is_cleaned) = context.objects.open(uid, |record| {
+            let is_cleaned = record.set.is_cleaned;
             let (remains, endings) = std::mem::take(record).leave(occasion, circumstances);
             *record = remains;
-            endings
+            (endings, is_cleaned)
         });
         for ending in endings {
             match ending {
@@ -52,7 +53,11 @@ impl Worker {
                     }
                     let ended = (context.ledger.as_ref().zip(entry))
                         .map(|(ledger, entry)| ledger.end_entry(key, uid, entry));
-                    self.clean_up(key, uid, Records::All(ended), permit);
+                    let records = match ended {
+                        None if is_cleaned => Records::Stored,
+                        ended => Records::All(ended),
+                    };
+                    self.clean_up(key, uid, records, permit);
                 }
                 Ending::StoredState => self.clean_up(key, uid, Records::Stored, permit),
             }

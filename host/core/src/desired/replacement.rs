@@ -8,6 +8,7 @@ use super::field_paths::{ManagedField, children, find, position, records};
 use crate::field::{at, text};
 use crate::graph::deletion::TerminationPolicy;
 use crate::graph::member::MemberKey;
+use crate::graph::pods::is_workload;
 use crate::request::PropagationPolicy;
 
 /// What the deletion of an object takes along, apart from the contents of a Namespace or a CustomResourceDefinition.
@@ -84,6 +85,8 @@ impl Purpose {
             (Cascade::PodsAndClaims, Self::Replacement) => PropagationPolicy::Orphan,
             // A foreground deletion never ends if an operator keeps recreating the dependents of its custom object.
             (Cascade::Unknown, _) => PropagationPolicy::Background,
+            // Only Pods are worth the wait in the queue of the garbage collector.
+            (_, Self::Removal(_)) if !is_workload(key) => PropagationPolicy::Background,
             _ => PropagationPolicy::Foreground,
         }
     }
@@ -285,11 +288,12 @@ mod tests {
     }
 
     #[test]
-    fn only_a_replaced_stateful_set_orphans_its_dependents() {
+    fn the_kind_and_the_purpose_decide_the_propagation() {
         use PropagationPolicy::{Background, Foreground, Orphan};
         for (kind, expected) in [
             ("StatefulSet.apps", [Orphan, Foreground]),
             ("Job.batch", [Foreground; 2]),
+            ("Service", [Foreground, Background]),
             ("StatefulSet.example.org", [Background; 2]),
         ] {
             let purposes = [

@@ -47,6 +47,8 @@ fn full() -> ObjectRecord<Units> {
         set: SetFacts {
             is_orphaning: true,
             lacks_inventory: true,
+            has_ended: false,
+            is_cleaned: false,
         },
         attempt: AttemptFacts::default(),
         stable_failure: Some(Box::new(Symptom::Retrying)),

@@ -16,6 +16,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::Write;
+use configurator_core::records::Family;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use kube::Client;
 
@@ -142,7 +143,10 @@ impl KubernetesRecordStore {
             && all_hold(conditions, &record)
             && record.is_changed_by(writes)
         {
-            self.check_term(&record, fences).await?;
+            // Of two holders, only the one that has created an inventory gets to write its first sequence number.
+            if record.resource_version().is_some() || Family::of(id) != Some(Family::Sets) {
+                self.check_term(&record, fences).await?;
+            }
             if record.commit(&self.blobs, id, writes, fences).await? {
                 return Ok(true);
             }

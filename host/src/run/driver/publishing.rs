@@ -1,6 +1,7 @@
 //! Publishes the Events and statuses that a run's handlers return.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use configurator_core::fault::{Fault, Reaction};
 use configurator_core::handler::EventType;
@@ -18,6 +19,9 @@ use crate::run::steps::Performer as _;
 use crate::sets::Unattended;
 use crate::telemetry::events::{CONFIGURE, HostEvent, Subject};
 use crate::telemetry::redaction::Redacted;
+
+/// The time after which a run writes deferred conditions, if no event has started one.
+const MAX_DEFERRAL: Duration = Duration::from_secs(1);
 
 impl Driver {
     /// Publishes the handlers' statuses, and then their Events. If a status write fails, an otherwise successful run restarts.
@@ -125,6 +129,11 @@ impl Driver {
             .map_or(0, |failure| failure.fault.message.len());
         self.with_redactor(length, move |redactor| redactor.prepare(length))
             .await;
+        if self.defers_conditions(end, &statuses) {
+            self.has_reported = true;
+            self.conditions_due_at = Some(self.context.clock.now().after(MAX_DEFERRAL));
+            return None;
+        }
         let mut failure = None;
         for member in self.run.members() {
             let status = match statuses.remove(&member.key) {
@@ -137,6 +146,22 @@ impl Driver {
         }
         self.has_reported = failure.is_none();
         failure
+    }
+
+    /// Returns whether the next run confirms the object's generation instead of this one, whose handler has seen a member before its
+    /// change. The event of that member starts the run. Whatever is new in the handler's own fields is never deferred.
+    fn defers_conditions(&self, end: &RunEnd, statuses: &BTreeMap<ObjectRef, Value>) -> bool {
+        let (RunEnd::Finished(Finish::Succeeded), Some(sets), [member]) =
+            (end, &self.context.sets, self.run.members())
+        else {
+            return false;
+        };
+        let (configurator, fields) = (self.run.configurator(), statuses.get(&member.key));
+        configurator.status_conditions
+            && self.has_reconciled
+            && self.machine.is_none()
+            && sets.defers_conditions(&member.uid)
+            && (self.context).only_confirms_generation(configurator, member, fields)
     }
 
     /// Redacts a status. Leaves the text that the rest of the object shows to the same readers, and warns about any other change.

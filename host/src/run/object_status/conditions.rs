@@ -1,7 +1,7 @@
 //! The conditions that the host keeps on a watched object. They follow kstatus, which kubectl, Flux and Helm use to wait for an object.
 
 use configurator_core::time::Timestamp;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use crate::objects::{items, text};
 use crate::run::progress::{MAX_MESSAGE, Progress};
@@ -35,6 +35,18 @@ pub(super) fn remove(status: &mut Value) {
     if let Some(Value::Array(conditions)) = status.get_mut("conditions") {
         conditions.retain(|condition| !is_own(condition));
     }
+}
+
+/// Returns the fields of a status that come from the handler.
+pub(super) fn rest(status: &Value) -> Map<String, Value> {
+    let mut status = status.clone();
+    remove(&mut status);
+    let mut fields = status.as_object().cloned().unwrap_or_default();
+    fields.retain(|name, value| match name.as_str() {
+        "conditions" => *value != json!([]),
+        name => name != "observedGeneration",
+    });
+    fields
 }
 
 /// Sets the host's conditions and `observedGeneration` in a status. Without `progress`, copies them from the status `before`.

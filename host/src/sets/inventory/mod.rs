@@ -114,6 +114,8 @@ pub(crate) struct StoredInventory {
     pub(crate) configurator_name: ObjectRef,
     /// True if the owner was carried over from a backup.
     pub(crate) is_restored: bool,
+    /// True once the deletion of all members has started.
+    pub(crate) is_terminating: bool,
     /// True if an earlier holder of the shard can still write the sequence number.
     awaits_stamp: bool,
     /// The pages. An inventory always has at least one page.
@@ -230,6 +232,7 @@ impl InventoryStore {
                 name: self.configurator.name.clone(),
             },
             is_restored: self.origins.get(&owner.uid).is_some(),
+            is_terminating: false,
             awaits_stamp: false,
             distribution: Pages::default(),
             status: None,
@@ -246,13 +249,25 @@ impl InventoryStore {
 
     /// Fails with a conflict unless the server still has this version of the inventory.
     pub(super) async fn check_current(&self, stored: &StoredInventory) -> Result<(), Fault> {
+        (self.changed_page(stored).await?).map_or(Ok(()), |page| Err(page.conflict()))
+    }
+
+    /// Returns whether the server still has this version of the inventory.
+    pub(super) async fn is_current(&self, stored: &StoredInventory) -> Result<bool, Fault> {
+        Ok(self.changed_page(stored).await?.is_none())
+    }
+
+    async fn changed_page<'a>(
+        &self,
+        stored: &'a StoredInventory,
+    ) -> Result<Option<&'a Page>, Fault> {
         for page in &stored.pages {
             let found = self.get_metadata(&page.object_set).await?;
             if found.and_then(|found| found.resource_version) != page.resource_version {
-                return Err(page.conflict());
+                return Ok(Some(page));
             }
         }
-        Ok(())
+        Ok(None)
     }
 
     /// Returns the status of an owner's set, if it has one.
@@ -292,6 +307,7 @@ impl InventoryStore {
         let has_uids = members.iter().any(|(_, member)| member.uid.is_some());
         stored.has_begun |= has_uids;
         let needs_mark = stored.has_begun && !has_uids && !members.is_empty();
+        let is_ending = stored.is_terminating && members.is_empty();
         let kinds = kinds_of(&members);
         let namespaces = namespaces_of(&members, &stored.object_set.namespace);
         let pages = stored.pages.len();
@@ -346,8 +362,12 @@ impl InventoryStore {
             stored.completions.write(&mut object);
             stored.receipts.write(&mut object);
             self.annotate_origin(&mut object);
-            if self.write_page(page, object, fences).await? && status.is_some() {
-                stored.status = status.cloned();
+            if self.write_page(page, object, fences).await? {
+                stored.status = status.cloned().or(stored.status.take());
+                // The deletion of the number comes next. Until then, the page is one ahead, as after a crash.
+                if !is_ending {
+                    self.record_sequence(page, fences).await?;
+                }
             }
         }
         stored.completions.is_unsaved = false;

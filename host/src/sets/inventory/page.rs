@@ -148,7 +148,7 @@ impl InventoryStore {
     }
 
     /// Writes a page unless its spec is already stored, and returns whether it wrote the page. The given spec has no sequence number or
-    /// seal. On success, updates `page` to match.
+    /// seal. On success, updates `page` to match. The caller [records](Self::record_sequence) the new number.
     ///
     /// # Errors
     /// Fails if a request to a server fails, or if another writer has changed the page. The caller must then read the inventory again.
@@ -175,7 +175,6 @@ impl InventoryStore {
         let key = self.key.get().await?;
         self.send_page(page, object, key).await?;
         page.content = content;
-        self.record_sequence(page, fences).await?;
         Ok(true)
     }
 

@@ -12,6 +12,7 @@ use serde_json::Value;
 
 use super::SetRun;
 use super::last_word::{Question, Reply};
+use crate::objects::text;
 use crate::sets::abandonment::{self, Abandonment};
 use crate::sets::context::SetContext;
 use crate::sets::faults::failed;
@@ -120,11 +121,23 @@ impl SetRun<'_> {
             return Ok(SetOutcome::Ready(Vec::new()).into());
         }
         let owner = inventory_owner(run, member);
-        let TakenSet { live, inbox, .. } = sets.take(&member.key, &member.uid);
-        let mut set = match live {
-            Some(live) => live,
-            None => self.storage.load(&owner).await?,
+        let TakenSet {
+            live,
+            mut idle,
+            inbox,
+        } = sets.take(&member.key, &member.uid);
+        let remembered = idle.as_mut().and_then(|idle| idle.inventory.take());
+        let mut set = match (live, remembered) {
+            (Some(live), _) => live,
+            // Nothing watches an inventory, so one that has been idle must not decide a deletion unchecked.
+            (None, Some(inventory)) if sets.inventories.is_current(&inventory.0).await? => {
+                self.storage.reopen(*inventory)
+            }
+            (None, _) => self.storage.load(&owner).await?,
         };
+        if let Some(idle) = idle {
+            sets.restore(*idle, &mut set, self.context.clock.now());
+        }
         self.storage.stamp(&mut set).await?;
         set.start_termination();
         set.retry_unserved_kinds();
@@ -305,7 +318,11 @@ impl SetRun<'_> {
                 self.histories.delete(&member.uid).await?;
             }
             self.storage.delete(&mut set).await?;
-            self.context.sets.forget(&member.uid);
+            match text(object, "/metadata/deletionTimestamp") {
+                "" => self.context.sets.forget(&member.uid),
+                _ if self.context.journal.is_some() => self.context.sets.forget(&member.uid),
+                _ => self.context.sets.end(&member.uid),
+            }
             return Ok(SetOutcome::Ready(Vec::new()));
         }
         Ok(match self.put(set, inbox, outcome) {

@@ -33,6 +33,7 @@ pub struct Site {
     clock: VirtualClock,
     endpoint: Endpoint,
     pub things: Machine,
+    pub has_shards: bool,
 }
 
 /// Records the idempotency key of each HTTP request.
@@ -71,6 +72,7 @@ impl Site {
             wire: Wire::new(client, "kube-system"),
             clock: VirtualClock::starting_at(jiff::Timestamp::now().to_string().parse()?),
             endpoint: Endpoint::default(),
+            has_shards: true,
             servers,
         })
     }
@@ -102,8 +104,11 @@ impl Site {
             ..Sharding::new("kube-system", "host")
         };
         let world = World::start_on(servers, |builder| {
+            let builder = match self.has_shards {
+                true => builder.sharding(sharding),
+                false => builder,
+            };
             builder
-                .sharding(sharding)
                 .volatile_config_store(true)
                 .http_sink(self.endpoint.clone())
                 .clock(self.clock)
@@ -112,7 +117,7 @@ impl Site {
         .await?;
         world
             .until("the host holds the shard", async || {
-                Ok(world.metric_sum("configurator_shards ", "") == 1)
+                Ok(!self.has_shards || world.metric_sum("configurator_shards ", "") == 1)
             })
             .await?;
         Ok(world)

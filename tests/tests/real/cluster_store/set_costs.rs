@@ -1,4 +1,4 @@
-//! The requests of a set with a cache and conditions, on a host with shards.
+//! The requests of a set with a cache and conditions.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -72,6 +72,24 @@ impl Operator {
                 thing.metadata.generation
             );
         }
+        Ok(costs)
+    }
+
+    /// Deletes all owners, and returns what that costs.
+    async fn delete(&self, world: &World) -> Result<String> {
+        self.take_costs();
+        for owner in 0..OWNERS {
+            self.site.delete(&format!("o{owner}")).await?;
+        }
+        settle(world).await?;
+        let (costs, client) = (self.take_costs(), &self.site.wire.direct);
+        let all = Default::default();
+        let members: Api<ConfigMap> = Api::default_namespaced(client.clone());
+        let sets: Api<ObjectSet> = Api::default_namespaced(client.clone());
+        assert_eq!(members.list(&all).await?.items, []);
+        assert!(sets.list(&all).await?.items.is_empty());
+        assert!(self.site.things.api.list(&all).await?.items.is_empty());
+        assert_eq!(self.site.wire.another().records().scan("sets/").await?, []);
         Ok(costs)
     }
 
@@ -154,7 +172,7 @@ async fn each_stage_of_a_set_costs_the_published_requests() -> Result<()> {
         before.spec.version + 1
     );
     expect![[r#"
-        new: 3 patch configmaps, 1 patch things, 1 patch things/status, 1 post objectsets, 1 put objectsets, 1 read records, 1 write records
+        new: 3 patch configmaps, 1 patch things, 1 patch things/status, 1 post objectsets, 1 put objectsets, 1 write records
         value: 1 patch configmaps, 1 patch things/status, 1 put objectsets
         value of an idle set: 1 patch configmaps, 1 patch things/status, 1 put objectsets
         first value after a restart: 1 patch configmaps, 1 patch things/status, 1 put objectsets, 3 read records, 1 write records
@@ -163,12 +181,58 @@ async fn each_stage_of_a_set_costs_the_published_requests() -> Result<()> {
     world.stop().await
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_deletion_and_a_report_about_a_member_cost_the_same_with_and_without_shards() -> Result<()>
+{
+    let mut all = Vec::new();
+    for has_shards in [true, false] {
+        let mut costs = String::new();
+        let mut operator = Operator::open().await?;
+        operator.site.has_shards = has_shards;
+        let world = operator.site.start().await?;
+        for (name, seconds) in [("deletion", 0), ("deletion of an idle set", 70)] {
+            let new = operator.change(&world, &["1", "1", "1"]).await?;
+            tokio::time::sleep(Duration::from_secs(seconds)).await;
+            costs += &format!("new: {new}\n{name}: {}\n", operator.delete(&world).await?);
+        }
+        world.stop().await?;
+        let mut operator = member_reporter().await?;
+        operator.site.has_shards = has_shards;
+        let world = operator.site.start().await?;
+        for (name, text) in [("new", "1"), ("value", "2")] {
+            let cost = operator.change(&world, &[text, "1", "1"]).await?;
+            costs += &format!("{name}, with a report: {cost}\n");
+        }
+        world.stop().await?;
+        all.push(costs);
+    }
+    assert_eq!(all[0], all[1]);
+    expect![[r#"
+        new: 3 patch configmaps, 1 patch things, 1 patch things/status, 1 post objectsets, 1 put objectsets, 1 write records
+        deletion: 3 delete configmaps, 1 delete objectsets, 1 get things, 1 patch objectsets, 1 patch things, 1 put objectsets, 1 write records
+        new: 3 patch configmaps, 1 patch things, 1 patch things/status, 1 post objectsets, 1 put objectsets, 1 write records
+        deletion of an idle set: 3 delete configmaps, 1 delete objectsets, 1 get objectsets, 1 get things, 1 patch objectsets, 1 patch things, 1 put objectsets, 1 write records
+        new, with a report: 1 get objectsets, 3 patch configmaps, 1 patch things, 2 patch things/status, 1 post objectsets, 1 put objectsets, 1 write records
+        value, with a report: 1 patch configmaps, 1 patch things/status, 1 put objectsets
+    "#]].assert_eq(&all[0]);
+    Ok(())
+}
+
 /// Returns an operator whose handler reads its first member.
 async fn member_reader() -> Result<Operator> {
+    reader_with(&json!({"desiredAt": "/spec/set"})).await
+}
+
+/// Returns an operator whose handler copies its first member into the status.
+async fn member_reporter() -> Result<Operator> {
+    reader_with(&json!({"desiredAt": "/spec/set", "status": {"seen": "{last}"}})).await
+}
+
+async fn reader_with(output: &Value) -> Result<Operator> {
     let member =
         json!({"extension": "configurator.dev/member", "verb": "get", "target": "{name}-0"});
     let read = json!({"reads": [{"name": "member", "extension": member}]});
-    let scripts = json!({"scripts": [read, {"desiredAt": "/spec/set"}]});
+    let scripts = json!({"scripts": [read, output]});
     let phase = json!({"name": "root", "pipeline": [{"name": "root", "parameters": scripts}]});
     Operator::with(&json!({"chain": {"phases": [phase]}})).await
 }
@@ -272,5 +336,29 @@ async fn an_idle_set_with_a_reverted_inventory_prunes_nothing() -> Result<()> {
         "{status}"
     );
     assert_eq!(operator.text_of("o0-1").await?, "1");
+    world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_report_about_a_changed_member_does_not_wait_for_its_watch() -> Result<()> {
+    let operator = member_reporter().await?;
+    let world = operator.site.start().await?;
+    operator.change(&world, &["old"]).await?;
+    for bit in 0..8 {
+        let text = format!("new-{bit}");
+        let lag = |bits| operator.tap.faults.send_modify(|it| it.lagging = bits);
+        lag(1 << bit);
+        operator.apply(0, &[&text]).await?;
+        tokio::time::sleep(Duration::from_secs(2)).await;
+        let thing = operator.site.things.api.get("o0").await?;
+        let status = &thing.data["status"];
+        // The watch of the owners may be the one that lags.
+        let has_run = operator.text_of("o0-0").await? == text;
+        let is_confirmed = status["observedGeneration"] == json!(thing.metadata.generation);
+        assert_eq!(is_confirmed, has_run, "{status}");
+        assert_eq!(status.to_string().contains(&text), has_run, "{status}");
+        lag(0);
+        settle(&world).await?;
+    }
     world.stop().await
 }
