@@ -1,8 +1,9 @@
 //! Detects changes of an object that matter to its Configurator.
 
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 
+use crate::field::text;
 use crate::request::ObjectRef;
 use crate::{field_manager, unreported};
 
@@ -26,7 +27,11 @@ impl ContentDigest {
             return Self::of(&object, managed_fields, configurator);
         }
         let manager = field_manager::of_requests(configurator);
-        let owned = own_fields(managed_fields, &manager);
+        let mut owned = own_fields(managed_fields, &manager);
+        let finalizer = (object.pointer("/metadata/finalizers").is_some()
+            && is_untracked(managed_fields, &manager))
+        .then(|| finalizer_field(configurator));
+        owned.extend(finalizer.as_ref().and_then(Value::as_object));
         let mut hash = Sha256::new();
         if let Value::Object(fields) = object {
             hash_object(&mut hash, fields, &owned, Level::Root);
@@ -69,6 +74,20 @@ fn own_fields<'a>(
         })
         .filter_map(|entry| entry.get("fieldsV1").and_then(Value::as_object))
         .collect()
+}
+
+/// Returns whether the object was created without any field. A server records no manager for the updates of such an object.
+fn is_untracked(managed_fields: Option<&Value>, own_manager: &str) -> bool {
+    let entries = managed_fields.and_then(Value::as_array);
+    let mut managers = (entries.into_iter().flatten()).map(|entry| text(entry, "/manager"));
+    managers
+        .all(|name| name == "before-first-apply" || field_manager::belongs_to(own_manager, name))
+}
+
+/// Returns the field set of a Configurator's finalizer.
+fn finalizer_field(configurator: &ObjectRef) -> Value {
+    let item = format!("v:{}", json!(field_manager::finalizer_of(configurator)));
+    json!({"f:metadata": {"f:finalizers": {item: {}}}})
 }
 
 fn is_skipped(level: Level, name: &str) -> bool {
@@ -323,5 +342,22 @@ mod tests {
             digest_of(r#"{"a":["bc"]}"#)
         );
         assert_ne!(digest_of(r#"{"a":{}}"#), digest_of("{}"));
+    }
+
+    #[test]
+    fn the_finalizer_does_not_change_an_object_that_was_created_without_fields() {
+        let configurator = ObjectRef::parse("tokens");
+        let digest = |finalizers: &[&str], managed: Value| {
+            let mut object = json!({"metadata": {"name": "web"}});
+            if !finalizers.is_empty() {
+                object["metadata"]["finalizers"] = json!(finalizers);
+            }
+            ContentDigest::of(&object, Some(&managed), &configurator)
+        };
+        let (own, created) = ("configurator.dev/tokens", digest(&[], Value::Null));
+        assert_eq!(digest(&[own], Value::Null), created);
+        let applied = json!([{"manager": "before-first-apply"}]);
+        assert_eq!(digest(&[own], applied), created);
+        assert_ne!(digest(&[own, "example.org/other"], Value::Null), created);
     }
 }
