@@ -157,8 +157,8 @@ impl Source {
                     }),
             );
             if let Some(response) = &result.http_response
-                && memchr::memchr_iter(b'"', &response.body)
-                    .filter_map(|quote| response.body.get(..quote))
+                && memchr::memchr3_iter(b'"', b'\\', b'=', &response.body)
+                    .filter_map(|end| response.body.get(..end))
                     .any(ends_like_a_credential)
             {
                 sources.push(Self::Login(response.body.clone()));
@@ -305,12 +305,8 @@ impl Redactor {
                     }
                 }
                 Source::Login(body) => {
-                    let body: Value = serde_json::from_slice(body).unwrap_or_default();
-                    for_each_text("", &body, &mut |key, value| {
-                        if ends_like_a_credential(key.as_bytes()) && is_credential(key) {
-                            collect(key, value, &mut found);
-                        }
-                    });
+                    let body = String::from_utf8_lossy(body);
+                    collect_response(trimmed(body.trim_start_matches('\u{feff}')), &mut found);
                 }
             }
         }
@@ -347,6 +343,36 @@ pub(crate) fn limit_notes(known: &mut Vec<Document>) {
         notes -= usize::from(is_dropped);
         !is_dropped
     });
+}
+
+/// Collects the credentials in a response, which is JSON or a form.
+fn collect_response(body: &str, found: &mut Found) {
+    let form = || {
+        let fields = body.split('&').filter_map(|field| field.split_once('='));
+        Value::from_iter(fields.filter(|(name, _)| !name.contains(char::is_whitespace)))
+    };
+    let body = serde_json::from_str(body).unwrap_or_else(|_| form());
+    collect_fields("", &body, found);
+}
+
+/// Collects the credentials at or below a field. The name of a credential also covers its `value`, and the items of a list.
+fn collect_fields(name: &str, value: &Value, found: &mut Found) {
+    let is_named = ends_like_a_credential(name.as_bytes()) && is_credential(name);
+    match value {
+        Value::String(text) if is_named => collect(name, text, found),
+        Value::Number(number) if is_named => collect(name, &number.to_string(), found),
+        Value::String(text) if text.starts_with('{') => {
+            collect_fields("", &serde_json::from_str(text).unwrap_or_default(), found)
+        }
+        Value::Array(items) => (items.iter()).for_each(|item| collect_fields(name, item, found)),
+        Value::Object(fields) => {
+            for (key, field) in fields {
+                let is_content = is_named && matches!(&**key, "value" | "text" | "data");
+                collect_fields(if is_content { name } else { key }, field, found);
+            }
+        }
+        _ => {}
+    }
 }
 
 fn collect_object(object: &Value, found: &mut Found) {
