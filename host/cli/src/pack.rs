@@ -38,13 +38,16 @@ pub struct PackArgs {
     /// Print no ConfigMap, because a registry has the chart under this reference.
     #[arg(long, value_name = "REFERENCE")]
     oci: Option<String>,
-    /// Print all that a cluster with a host needs: CRDs first, also those of the subfolder crds, and the roles of `configurator rbac
+    /// Print all that a cluster with a host needs: CRDs first, also those of a folder's subfolder crds, and the roles of `configurator rbac
     /// --separate`. Omits the objects of these CRDs, which kubectl cannot apply together with them.
     #[arg(long)]
     all: bool,
     /// Name of the host's ServiceAccount, for the roles. Default: configurator.
     #[arg(long, value_name = "ACCOUNT", requires = "all")]
     service_account: Option<String>,
+    /// Omit the cluster-wide role for finalizers, as `configurator rbac --no-finalizers` does.
+    #[arg(long, requires = "all")]
+    no_finalizers: bool,
     #[command(flatten)]
     connection: ConnectionArgs,
 }
@@ -93,7 +96,7 @@ pub fn pack(args: &PackArgs) -> Result<ExitCode> {
             .unwrap_or_default();
         documents.insert(
             first,
-            rbac::separate_roles(&all, account, &args.connection)?,
+            rbac::separate_roles(&all, account, args.no_finalizers, &args.connection)?,
         );
     }
     out!("{}", documents.join("---\n"));

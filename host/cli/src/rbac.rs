@@ -99,6 +99,7 @@ pub fn rbac(args: &RbacArgs) -> anyhow::Result<ExitCode> {
 pub(crate) fn separate_roles(
     manifests: &[Manifest],
     (namespace, account): (&str, Option<&str>),
+    no_finalizers: bool,
     connection: &ConnectionArgs,
 ) -> anyhow::Result<String> {
     let args = RbacArgs {
@@ -108,7 +109,7 @@ pub(crate) fn separate_roles(
         service_account: account.map(str::to_owned),
         separate: true,
         no_statuses: false,
-        no_finalizers: false,
+        no_finalizers,
         cluster_store: false,
         webhooks: false,
         connection: connection.clone(),

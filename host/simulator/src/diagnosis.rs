@@ -53,6 +53,14 @@ pub fn examine(simulator: &Simulator, scenario: &Scenario) -> Examination {
     examine_with(simulator, &Template::new(scenario), MissingRules::default())
 }
 
+/// Returns the note of an Event about a failed attempt, if nothing shows a failure at the end of the scenario.
+#[must_use]
+pub fn hidden_failure(outcome: &Outcome) -> Option<&str> {
+    let mut events = outcome.events.iter();
+    let note = events.find_map(|event| event.strip_prefix("AttemptFailed: "));
+    note.filter(|_| outcome.failures.is_empty() && outcome.rejected.is_empty())
+}
+
 /// Returns all rules that a played scenario lacks, and the expectations that remain unmet with them.
 #[must_use]
 pub fn missing_rules(

@@ -148,6 +148,7 @@ fn collect(expected: &Value, found: Option<&Value>, path: &str, paths: &mut Vec<
                 collect(expected, Some(found), &format!("{path}[{index}]"), paths);
             }
         }
+        (Value::Object(expected), Some(found)) if expected.is_empty() && !found.is_null() => {}
         (expected, Some(found)) if expected == found => {}
         // The reader turns `1.0` into `1`.
         (expected, Some(found)) if found.is_f64() && expected.as_f64() == found.as_f64() => {}
@@ -261,5 +262,12 @@ mod tests {
             open_maps(&json!({"status": {}}), &[pod("x", "web")]).len(),
             1
         );
+    }
+
+    #[test]
+    fn an_empty_map_asks_only_that_a_field_exists() {
+        let expected = json!({"data": {"password": {}}});
+        assert!(has_fields(&json!({"data": {"password": "a"}}), &expected));
+        assert!(!has_fields(&json!({"data": {"user": "a"}}), &expected));
     }
 }

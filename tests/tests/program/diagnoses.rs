@@ -409,3 +409,21 @@ fn source_of_the_guide_passes_and_an_exception_names_its_line() -> Result<()> {
     );
     Ok(())
 }
+
+#[test]
+fn a_failure_that_a_later_step_hides_is_shown_when_the_result_is_accepted() -> Result<()> {
+    let entry =
+        "{name: a, object: {apiVersion: v1, kind: ConfigMap, metadata: {name: a}, dat: {}}}";
+    let operator = format!(
+        "{HEAD}  manages: [{{apiVersion: v1, kind: ConfigMap}}]\n  chain: {{phases: [{{name: root}}]}}\n  parameters: {{root: {{desired: {{entries: [{entry}]}}}}}}"
+    );
+    let sandbox = sandbox(
+        &operator,
+        "steps: [delete: {apiVersion: v1, kind: ServiceAccount, namespace: shop, name: web}]",
+    )?;
+    let printed = simulate(&sandbox, "--update")?;
+    assert!(printed.contains("an attempt has failed"), "{printed}");
+    assert!(printed.contains(".dat"), "{printed}");
+    assert_eq!(simulate(&sandbox, "")?, "✓ test TIME\n1 passed, 0 failed\n");
+    Ok(())
+}

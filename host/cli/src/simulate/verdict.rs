@@ -114,6 +114,15 @@ impl Verdict {
         if !missing.is_empty() {
             causes.push(missing.to_string());
         }
+        if causes.is_empty() && !has_rejection && scenario.faults.is_empty() {
+            let is_new = !unmet.is_empty() || !golden.mentions("AttemptFailed");
+            let hidden = outcome.ok().and_then(diagnosis::hidden_failure);
+            causes.extend(
+                hidden.filter(|_| is_new).map(|note| {
+                    mode.bounded(&format!("an attempt has failed: {note}"), usize::MAX)
+                }),
+            );
+        }
         let has_exception = in_webhook.is_some()
             || error
                 .as_ref()
@@ -162,7 +171,8 @@ impl Verdict {
             }
             (_, Some(_)) => failures.push("the result also differs from the golden file; `configurator simulate --full` shows how".into()),
             _ if verdict.can_update => failures.push(format!("{} does not exist; create it with --update", scenario.golden_file().display())),
-_ => failures.push(format!("{} does not exist yet", scenario.golden_file().display())),
+            _ if golden.exists() => {}
+            _ => failures.push(format!("{} does not exist yet", scenario.golden_file().display())),
         }
         failures.extend(
             printed
