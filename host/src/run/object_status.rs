@@ -73,7 +73,7 @@ impl RunContext {
         &self,
         configurator: &Configurator,
         member: &RunMember,
-        fields: Option<&Value>,
+        fields: &Value,
     ) -> bool {
         let Some(cached) = self.cache.glance(&self.resource, &member.key) else {
             return false;
@@ -89,7 +89,7 @@ impl RunContext {
         objects::text(&cached, "/metadata/uid") == member.uid
             && generation.is_some()
             && generation != stored.get("observedGeneration")
-            && fields.is_none_or(|fields| conditions::rest(fields) == conditions::rest(stored))
+            && conditions::rest(fields) == conditions::rest(stored)
     }
 
     /// Writes the conditions of an object that does not run. Bypasses the cache, whose read would count as a dependency of a run.
@@ -332,8 +332,11 @@ impl<'a> StatusUpdate<'a> {
         let has_failed = matches!(progress, Some(Progress::Retrying(..) | Progress::Failed(_)));
         let is_released =
             member.event == WatchEvent::Deleted && matches!(progress, Some(Progress::Ready));
-        let ends_conditions =
-            configurator.status_conditions && is_released && !is_being_deleted(member);
+        let has_other_finalizer =
+            || objects::items(&member.object.to_value(), "/metadata/finalizers").len() > 1;
+        let ends_conditions = configurator.status_conditions
+            && is_released
+            && (!is_being_deleted(member) || has_other_finalizer());
         Self {
             keeps_fields: has_failed || fields.is_none(),
             has_conditions: configurator.status_conditions && !is_released || ends_conditions,

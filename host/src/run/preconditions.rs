@@ -50,7 +50,7 @@ enum Obstacle {
     PendingCleanup(String),
     /// The successor with this uid has begun.
     Superseded(String),
-    /// The object has left the selection, and has had its cleanup. Only its set keeps its finalizer.
+    /// The object has had its cleanup. Only its set, or the finalizer of another client, keeps it.
     CleanedUp,
     Fault(Fault),
 }
@@ -71,6 +71,8 @@ pub(crate) struct Preconditions {
     pub(crate) predecessors: Arc<Mutex<BTreeSet<(ObjectRef, String)>>>,
     /// True for the cleanup of an object that may only have left the selection.
     pub(crate) may_be_deselected: bool,
+    /// True for a normal run of an object that is being deleted without the finalizer, so that no cleanup would undo its effects.
+    pub(crate) is_too_late: bool,
     pub(crate) attempts: Attempts,
     pub(crate) jitter: u64,
     pub(crate) permit: Option<Arc<Permit>>,
@@ -105,6 +107,9 @@ impl Preconditions {
         member: &RunMember,
         namesakes: Option<&Namesakes>,
     ) -> Result<(), Obstacle> {
+        if self.is_too_late {
+            return Err(Obstacle::CleanedUp);
+        }
         self.restore_finalizer(member).await?;
         if self.may_be_deselected {
             self.end_machine(member).await?;

@@ -170,7 +170,12 @@ impl Worker {
             && self.parts.configurator.deletion.is_handled()
             && !members.iter().all(is_being_deleted);
         let has_stale_managers = |member: &RunMember| context.has_stale_managers(&member.uid);
+        let needs_finalizer = chain == Chain::Phases
+            && context.finalizer.is_some()
+            && self.parts.configurator.deletion.is_handled();
+        let is_too_late = needs_finalizer && members.iter().any(is_being_deleted);
         if !may_be_deselected
+            && !is_too_late
             && !members.iter().any(has_stale_managers)
             && namesakes.iter().all(Option::is_none)
             && !members.iter().any(has_lost_finalizer)
@@ -184,6 +189,7 @@ impl Worker {
             namesakes,
             predecessors: self.predecessors.known.clone(),
             may_be_deselected,
+            is_too_late,
             attempts,
             jitter: self.parts.seed,
             permit: permit.cloned(),

@@ -13,7 +13,7 @@ use configurator_core::run::{DepartedMember, RunEnd};
 use serde_json::{Value, json};
 
 use super::Driver;
-use crate::run::object_status::merge;
+use crate::run::object_status::{is_being_deleted, merge};
 use crate::run::progress::Progress;
 use crate::run::steps::Performer as _;
 use crate::sets::Unattended;
@@ -161,7 +161,9 @@ impl Driver {
             && self.has_reconciled
             && self.machine.is_none()
             && sets.defers_conditions(&member.uid)
-            && (self.context).only_confirms_generation(configurator, member, fields)
+            && fields.is_some_and(|fields| {
+                (self.context).only_confirms_generation(configurator, member, fields)
+            })
     }
 
     /// Redacts a status. Leaves the text that the rest of the object shows to the same readers, and warns about any other change.
@@ -197,7 +199,13 @@ impl Driver {
     fn progress_of(&self, member: &RunMember, end: &RunEnd) -> Option<Redacted<Progress>> {
         let is_split = matches!(end, RunEnd::Finished(Finish::Split { .. }));
         (!is_split).then(|| {
-            let progress = Progress::of(end, self.run.failures(), &self.context, &member.uid);
+            let mut progress = Progress::of(end, self.run.failures(), &self.context, &member.uid);
+            if let (Progress::Waiting(awaited), Chain::Phases) = (&mut progress, self.run.chain())
+                && is_being_deleted(member)
+            {
+                "the object is being deleted, and waits for the finalizers of others"
+                    .clone_into(awaited);
+            }
             self.redactor.pass(match self.reports_earlier_set() {
                 true => progress.with_set(&self.context, &member.uid),
                 false => progress,

@@ -101,6 +101,13 @@ impl SetRun<'_> {
             return Err(unsupported("the Configurator does not declare `spec.sets`"));
         };
         let object = member.object.to_value();
+        // The owner has lost the finalizer, or the deletion chain would run. It cannot get one again, so new members would outlive it.
+        if field::at(&object, "/metadata/deletionTimestamp").is_some() {
+            return Ok(match request.set.entries.is_empty() {
+                true => SetOutcome::Ready(Vec::new()),
+                false => SetOutcome::Waiting { wake_at: None },
+            });
+        }
         if let Some(reason) = abandonment::reason_of(&object) {
             Abandonment::new(&self.context)
                 .abandon(member, &reason)

@@ -362,3 +362,40 @@ async fn a_report_about_a_changed_member_does_not_wait_for_its_watch() -> Result
     }
     world.stop().await
 }
+
+#[tokio::test(start_paused = true)]
+async fn an_owner_that_another_finalizer_holds_gets_no_members_again() -> Result<()> {
+    let cleanup = json!({"deletion": {"by": "Finalizer", "phases": [{"name": "gone", "handler": "root"}]}, "parameters": {"gone": {}}});
+    for fields in [json!({}), cleanup] {
+        let operator = Operator::with(&fields).await?;
+        let world = operator.site.start().await?;
+        operator.apply(0, &["1"]).await?;
+        settle(&world).await?;
+        let owners = &operator.site.things.api;
+        let hold =
+            json!([{"op": "add", "path": "/metadata/finalizers/-", "value": "example.org/hold"}]);
+        let hold = Patch::Json::<()>(serde_json::from_value(hold)?);
+        owners.patch("o0", &PatchParams::default(), &hold).await?;
+        operator.site.delete("o0").await?;
+        let is_cleaned = async || -> Result<()> {
+            let owner = owners.get("o0").await?;
+            assert_eq!(owner.finalizers(), ["example.org/hold"]);
+            assert_ne!(owner.data["status"]["conditions"][0]["status"], "True");
+            assert!(operator.text_of("o0-0").await.is_err(), "{fields}");
+            Ok(())
+        };
+        settle(&world).await?;
+        is_cleaned().await?;
+        world.stop().await?;
+        let world = operator.site.start().await?;
+        is_cleaned().await?;
+        let release = Patch::Merge(json!({"metadata": {"finalizers": null}}));
+        owners
+            .patch("o0", &PatchParams::default(), &release)
+            .await?;
+        settle(&world).await?;
+        assert!(owners.get_opt("o0").await?.is_none());
+        world.stop().await?;
+    }
+    Ok(())
+}
