@@ -1,6 +1,50 @@
-//! The finalizer that a Configurator with `deletion.by: Finalizer` places on its objects.
+//! The finalizer that a Configurator with `deletion.by: Finalizer` places on its objects. It keeps a deleted object in the API until the
+//! host has cleaned up after it.
 //!
-//! For a Namespace that owns a set, the host tracks the same states, but writes nothing.
+//! This module writes the finalizer, and tracks a `FinalizerState` for each object. The worker and its runs decide when to call it.
+//!
+//! # Flow
+//!
+//! 1. A run places the finalizer before its first effect, or before it reconciles a desired set (`run/driver.rs`). This sets `is_placed`,
+//!    so later runs send no request. A watch event that shows the finalizer sets it too.
+//! 2. Someone deletes the object. The worker sees the deletion timestamp and the finalizer, sets `is_due`, and queues the cleanup. An
+//!    object that stops matching `spec.watch` gets a cleanup too.
+//! 3. When the cleanup has ended, the state becomes `is_releasing`. `worker/cleanup.rs` removes the host's records of the object, and then
+//!    releases the finalizer. If the release fails, the worker tries again.
+//!
+//! Another client may remove the finalizer at any time. The meaning depends on the object:
+//!
+//! - On a live object, the host takes it for an accident, such as a `kubectl replace`. The worker sets `is_lost`, and the next run puts the
+//!   finalizer back (`run/preconditions.rs`).
+//! - On an object that awaits its cleanup, it means that a user gives the cleanup up. A watch cannot prove this, because it shows the same
+//!   event for an object that is gone and for one that no longer matches. The worker therefore only sets `is_doubted`, and the next attempt
+//!   reads the object (`run/driver/released.rs`).
+//!
+//! # Guarantees
+//!
+//! - Each patch names the object's uid and resource version. It therefore never overwrites another client's change of the finalizers, and
+//!   never reaches a new object with the same name. After a conflict, the host reads the object again, for up to `MAX_ATTEMPTS` attempts.
+//! - If a run places the finalizer during a release, the run wins: the release adds the finalizer again. This happens when an object stops
+//!   matching and then matches again.
+//! - A stale watch event cannot make a released finalizer count as placed. The host ignores the finalizer in any event that is not newer
+//!   than its last release.
+//! - The worker does not release the owner of a desired set while the set has an inventory.
+//!
+//! # Assumptions
+//!
+//! - The states are only in memory. After a restart or a hand-over, the host rebuilds them from the objects, and lists the objects that
+//!   hold the finalizer to find the cleanups that it has missed.
+//! - Resource versions are numbers that grow across all objects of a kind. If they are not numbers, the host cannot recognize a stale
+//!   event.
+//! - The caller passes an object with all its finalizers, or none at all. A patch replaces the whole list.
+//!
+//! # Caveats
+//!
+//! - A cleanup may run more than once, because the host can stop between the cleanup and the release.
+//! - Placing succeeds without a write if the object is gone or is being deleted, because Kubernetes then accepts no new finalizer. If a
+//!   deletion overtakes an object's first run, no finalizer protects the effects of that run.
+//! - `release_all` removes the finalizer without any cleanup.
+//! - For a Namespace that owns a set, the host tracks the same states, but writes nothing.
 
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};

@@ -6,7 +6,42 @@
 //!
 //! [`configurator_core::graph`] decides which actions may run, and this module executes them. The host reconciles a set within a run of its
 //! owner ([`set_run`]). The run waits while members are not ready. Between runs, [`registry`] holds the sets, applies the member events
-//! from [`watches`], and reports which owners need another run. [`stores`] handles members in the config store and the secret store.
+//! from [`watches`], and reports which owners need another run.
+//!
+//! # The modules by job
+//!
+//! - **Run a set.** `set_run` is the entry point of a run, and `context` holds its inputs. `compile`, `digests` and `permissions` check the
+//!   returned set. `turn` is the loop: it asks `planning` for actions, starts them through `window`, and gives their results to `recorder`.
+//!   `outcome` says how the attempt ends. `preview` does the same for a plan.
+//! - **Write members.** `actions` executes an action with `requests`. `updates`, `dry_runs`, `refusals` and `recreation` handle an update
+//!   that a plain apply cannot make. `release` and `owner_references` change the ties between a member and its set. `stores` handles keys
+//!   and secrets.
+//! - **Store a set.** `inventory` has the list of members, and `storage` reads and writes it for a run. `expectations` and `policy` are
+//!   parts of it. `undo` keeps earlier revisions, and `restored` takes in members from a backup.
+//! - **Hold sets in memory.** `registry` has all sets of a Configurator. Each is `live`, or only an `idle` summary. `snapshot` is what a
+//!   set keeps of a member, and `member_index` finds the sets that list an object.
+//! - **Watch and read.** `watches`, `watched_kinds` and `subscription` deliver the events of members. `member_cache` keeps their objects,
+//!   and `member_reads` answers a handler's reads. `owner`, `kinds` and `surroundings` look up the owner and the rest of the cluster.
+//! - **Detect drift.** `applied` and `imprint` tell whether a member has changed, and `corrections` backs off repeated repairs.
+//!   `inspection` and `findings` examine a set that no handler maintains.
+//! - **Wait for members.** `waits` ends hopeless waits. `pod_causes` and `workload_pods` find out why a workload is not ready. `jobs` and
+//!   `failed_jobs` remember how Jobs have ended. `transient` handles steps such as a migration Job.
+//! - **Prune and delete.** `drains`, `containers`, `contents` and `continuity` hold back a deletion that could lose work or data.
+//!   `pre_terminate` sends requests before the members go. `abandonment` and `leftovers` leave members behind. `namespaces` handles owners
+//!   that are Namespaces.
+//! - **Report.** `status` and `states` make the status, and `readiness` answers a rollout. `events` and `drift_events` publish Events, and
+//!   `faults` builds errors.
+//!
+//! # The states of a set
+//!
+//! A set is `Progressing` until all its entries are ready and its prunes are done. It is then `Ready`. When its owner is deleted, it is
+//! `Deleting` until the members and the inventory are gone. The other states say why the host has stopped:
+//!
+//! - It needs a fix or a decision: `Failed` and `Unconfirmed`.
+//! - A user has told it to stop: `Suspended` and `Kept`.
+//! - No handler maintains the set: `Drifted` and `Untended`.
+//!
+//! [`states`] defines each state, and those of a member.
 
 mod abandonment;
 mod actions;

@@ -1,7 +1,44 @@
-//! Completes the listing of a watch, and decides which objects count as deleted.
+//! Passes the events of the watched objects to the queue, and decides which objects count as deleted.
 //!
-//! The listing of a watch does not prove that an object is gone. It may come from a cache that lags behind, and the worker skips objects
-//! that it cannot read. Deletion phases destroy data, so the worker confirms each absence with a second, consistent list.
+//! A *listing* is the series of events with which a watch starts: `Init`, one `InitApply` for each object, and `InitDone`. Each watched
+//! namespace, or *scope*, has its own. The *recorded* objects are those that a host has handled before. The ledger, the holders of the
+//! finalizer or the inventories of Namespaces name them.
+//!
+//! # Flow
+//!
+//! 1. `Worker::list` reads the recorded objects, and then starts the watches.
+//! 2. Each event passes four gates on its way to the queue. They are the ledger (`needs_ledger_before`), another object with the same name
+//!    (`check_predecessor`), a restore (`screen_event`) and the finalizer (`follow_finalizer`). `ARCHITECTURE.md` gives the reason for each
+//!    gate.
+//! 3. At `InitDone`, `confirm_absence` collects the objects that the listing has omitted, although they are recorded or the queue knows
+//!    them. If there are any, it looks for them in a second, consistent list.
+//! 4. `complete_listing` reports those that the second list lacks too as deleted, and the queue schedules their cleanups.
+//!
+//! The worker handles events synchronously, so a step that needs a server stores a future in `Listing::read` and returns. `Worker::on_read`
+//! continues with the result.
+//!
+//! # Guarantees
+//!
+//! - A listing alone never proves that an object is gone. It may come from a cache that lags behind, and the worker skips objects that it
+//!   cannot read. Deletion phases destroy data, so each absence needs the second list.
+//! - A failed read never counts as a deletion. The worker repeats the read of the recorded objects until it succeeds. After any other
+//!   failed read, it lists again later.
+//! - Events keep their order. At most one read is in progress, and the worker takes no event of the watched objects until it ends.
+//! - A restore changes uids, but the old uid of a restored object does not count as deleted (`spare_restored`).
+//! - A cleanup that ends during a listing does not become due again, although an earlier read may still name its object (`on_cleaned`).
+//!
+//! # Assumptions
+//!
+//! - The API server answers the second list from its current state, and never reuses a uid.
+//! - A run records its object before its first effect. An object without a record needs no cleanup if it is deleted while no host watches.
+//!
+//! # Caveats
+//!
+//! - "Deleted" includes an object that still exists, but no longer matches `spec.watch`.
+//! - A `Delete` event needs no second list.
+//! - A slow read delays the events of all scopes. The read of the recorded objects has no `READ_TIMEOUT`, and no watch starts before it
+//!   succeeds.
+//! - The worker cleans up only after the objects of its host's shards. It lists again when the host gains a shard.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::ready;

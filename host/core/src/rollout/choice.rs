@@ -1,7 +1,39 @@
 //! Chooses among the newest generation, the last good revision, a canary, a pin, a suspension and a restore.
 //!
-//! A load of the newest generation ends in one of two ways. If the host refuses it, [`Substitute::of`] says what runs in its place. If it
-//! can run, [`Start::of`] says whether it replaces the stable revision at once. Both only classify, and the reconciler acts.
+//! The *stable* revision is the one that handles the objects outside a canary. The *last good* revision is the copy in the config store
+//! from which a new host can start. This module only classifies. The reconciler in `host/src/configurator/reconciler` gathers the facts and
+//! acts.
+//!
+//! # Flow
+//!
+//! 1. The reconciler tries to load the newest generation (`attempt.rs`). If a restore has left a [`Doubt`] on the stored revision,
+//!    [`Doubt::holds`] says whether the load must wait for a person.
+//! 2. If the generation can run, [`Start::of`] says whether it replaces the stable revision at once, starts a rollout, or stays rolled back
+//!    (`choose.rs`).
+//! 3. If the host refuses the generation, [`Substitute::of`] says what runs in its place. It first answers [`Substitute::Read`] if it needs
+//!    the store. The reconciler then reads the store, and asks again.
+//! 4. A substitute is checked and loaded like a declared generation, and then passes step 2. It may therefore continue its own canary.
+//!
+//! # Guarantees
+//!
+//! - A restart does not change what runs, as long as the stored revision is usable. A new host chooses what a host that never restarted
+//!   would still have.
+//! - The stored revision never gets around a missing grant. After a denial, it can only serve its webhooks.
+//! - `spec.suspend` takes effect even if the rest of its generation is broken.
+//! - A revision that was rolled back does not start again by itself. It takes a pin, a new attempt, or a spec without a rollout.
+//! - If the spec asks for a rehearsal and the stable revision cannot run beside the new one, the new one waits for an approval.
+//!
+//! # Assumptions
+//!
+//! - The caller passes [`Stored::Found`] only if no later revision may have run. `last_good::Stored::is_last` decides that from the status.
+//! - Hosts do not vote on the choice. They agree because they read the same spec, status and stored revision.
+//!
+//! # Caveats
+//!
+//! - The first revision of a Configurator starts at once, because there is nothing to compare it with.
+//! - Without a rehearsal, a new module also starts at once if the stable one is [`Stable::Unfit`], although the spec asks for a canary.
+//! - A new host runs nothing if it refuses the newest generation and the stored revision is missing, outdated or held.
+//! - The choice ends where a rollout begins. `stage` decides when a rollout advances.
 
 use serde::{Deserialize, Serialize};
 

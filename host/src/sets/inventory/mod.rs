@@ -1,15 +1,44 @@
-//! Stores the inventories of sets. The host writes a member's record before it creates the member, and removes the record after the member
-//! is gone.
+//! Stores the inventories of sets. An *inventory* lists the members of one set, so that any host knows what it may update and delete.
 //!
-//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*). The
-//! *inventory* is the stored list of a set's members.
+//! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 //!
-//! An inventory is stored in the `spec` of one `ObjectSet`, or of several (its pages) if it has too many members for one. Each page has a
-//! *seal* (a keyed checksum), so that the host does not trust content from another writer. Each page also has a sequence number. The config
-//! store holds the newest value (`sets/<Configurator>/<uid of the owner>`), so the host detects when someone restores an older page. A page
-//! is ahead of that value only if a host stopped between writing the page and writing the number. The difference is then exactly one. Each
-//! member is on one page, and nothing in the inventory depends on two pages agreeing. The host records the page count on the first page
-//! before it creates another page. It deletes the first page last.
+//! An inventory is stored in the `spec` of one `ObjectSet`, or of several (its *pages*) if it has too many members for one. Each page has a
+//! *seal*, which is a keyed checksum, and a sequence number. The config store holds a copy of the number, under
+//! `sets/<Configurator>/<uid of the owner>` for the first page.
+//!
+//! # Flow
+//!
+//! 1. `InventoryStore::load` stamps the number in the config store, which locks out earlier holders of the shard. It then reads each page,
+//!    and checks its seal and its number. After a takeover, `load_listed` delays the stamp until there is something to write.
+//! 2. Before the host creates a member, `InventoryStore::save` stores the member's record with a *nonce*, a value that the member carries
+//!    too. For each changed page, it writes the page first and its number second.
+//! 3. A later save adds the uid of the created member. If the host stops before that, the nonce still identifies the member.
+//! 4. After a member is gone or has left the set, a save removes its record.
+//! 5. `InventoryStore::delete` removes an empty inventory. For each page, it deletes the number first. It deletes the first page last.
+//!
+//! # Guarantees
+//!
+//! - The host never creates a member that the inventory lacks, wherever it stops.
+//! - The seal reveals a `spec` that another writer has edited. The number reveals a page that someone has deleted, or replaced with an
+//!   older one. The load then fails with `LoadError::Damaged`, and the host neither writes nor deletes a member.
+//! - Two hosts cannot overwrite each other's pages. The write of a page names its resource version, and the write of a number names the
+//!   previous number. The loser gets a conflict, and reads the inventory again.
+//! - A save that stops halfway leaves an inventory that loads. A page may be ahead of its number by exactly one. Each member is on one
+//!   page, and nothing depends on two pages agreeing. The first page has the new page count before the host creates another page.
+//!
+//! # Assumptions
+//!
+//! - All hosts share the config store and the state key, and both last as long as the `ObjectSet`s. If either is lost, the host refuses the
+//!   inventories until an administrator runs `configurator store reseal`.
+//! - The caller reads the inventory again after a failed save.
+//!
+//! # Caveats
+//!
+//! - The seal covers only the page's namespace, name and `spec`. The status is outside it, and so are the annotations of `receipts`,
+//!   `completions` and `word`.
+//! - A save that changes only uids or those annotations keeps the number. The host therefore accepts the page from before that save, as if
+//!   it had stopped before the save.
+//! - A record does not prove that its member exists. The host may have stopped before it created the member.
 
 mod completions;
 pub(crate) mod kept;
