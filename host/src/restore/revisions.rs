@@ -9,7 +9,9 @@ use super::{Report, Restore, invalid};
 use crate::resource::Configurator;
 use crate::rollout::canary;
 use crate::rollout::last_good::bytes::StoredBytes;
-use crate::rollout::last_good::{AllRecords, Doubt, Record, Revision, RevisionStore, spec_digest};
+use crate::rollout::last_good::{
+    AllRecords, Doubt, LastGoodRevision, LastGoodStore, Record, spec_digest,
+};
 use crate::rollout::source_code::history::SourceHistory;
 
 impl Restore<'_> {
@@ -45,8 +47,8 @@ impl Restore<'_> {
         let may_wait = canary::is_gradual(found)
             && (earlier.is_some() || found.labels().contains_key(RESTORE_LABEL));
         report.stores.push(match &record.revision {
-            Some(Revision { doubt: Some(Doubt::UnseenSpec), .. }) => format!("{name}: do not fall back to the last good revision, which may be older than the restored spec"),
-            Some(Revision { canary: Some(canary), .. }) => format!("{name}: wait until you end the canary {}; its status says how", canary.digest()),
+            Some(LastGoodRevision { doubt: Some(Doubt::UnseenSpec), .. }) => format!("{name}: do not fall back to the last good revision, which may be older than the restored spec"),
+            Some(LastGoodRevision { canary: Some(canary), .. }) => format!("{name}: wait until you end the canary {}; its status says how", canary.digest()),
             Some(revision) => format!("{name}: continue with the last good revision, which has the module {}", revision.stable.digest()),
             None if may_wait => format!("{name}: no last good revision was restored, so the declared module runs for all objects, without a canary"),
             None => return Ok(()),
@@ -77,7 +79,12 @@ impl Restore<'_> {
         .await
     }
 
-    async fn copy_texts(&self, revision: &Revision, from: &str, to: &str) -> Result<(), Fault> {
+    async fn copy_texts(
+        &self,
+        revision: &LastGoodRevision,
+        from: &str,
+        to: &str,
+    ) -> Result<(), Fault> {
         let [from, to] = [from, to].map(|uid| SourceHistory::new(self.config.clone(), uid));
         let in_use = Vec::from_iter(revision.modules().map(|module| module.digest().to_owned()));
         for digest in &in_use {
@@ -115,11 +122,11 @@ impl Restore<'_> {
                 }
             }
         }
-        RevisionStore::new(self.config.clone(), to)
+        LastGoodStore::new(self.config.clone(), to)
             .write(record, &[])
             .await?;
         if let Some(from) = from {
-            RevisionStore::new(self.config.clone(), from)
+            LastGoodStore::new(self.config.clone(), from)
                 .remove()
                 .await?;
             bytes_of(from).remove_if_orphaned().await?;

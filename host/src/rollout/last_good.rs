@@ -51,14 +51,14 @@ pub(crate) struct Record {
     /// The [`spec_digest`] of that generation. It tells a restore, which has no status, whether the record was up to date.
     pub(crate) seen_spec: Option<String>,
     /// `None` if `configurator restore` has found no record, or a host has found the revision outdated.
-    pub(crate) revision: Option<Revision>,
+    pub(crate) revision: Option<LastGoodRevision>,
     /// The canaries that were rolled back, oldest first.
     pub(crate) rejected: Vec<RolledBackStatus>,
 }
 
 /// A generation that has run, with its modules.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Revision {
+pub(crate) struct LastGoodRevision {
     pub(crate) generation: i64,
     pub(crate) spec: ConfiguratorSpec,
     /// The Flows and ClusterFlows that the spec used.
@@ -124,7 +124,7 @@ impl KeptModule {
     }
 }
 
-impl Revision {
+impl LastGoodRevision {
     /// Returns the modules, the most needed one first.
     pub(crate) fn modules(&self) -> impl Iterator<Item = &KeptModule> {
         [&self.stable]
@@ -165,7 +165,10 @@ impl Revision {
 
 impl Record {
     /// Returns the revision, unless the status shows that a later one may have run.
-    pub(crate) fn last_good(&self, status: Option<&ConfiguratorStatus>) -> Option<&Revision> {
+    pub(crate) fn last_good(
+        &self,
+        status: Option<&ConfiguratorStatus>,
+    ) -> Option<&LastGoodRevision> {
         let reported = status.map(|status| {
             let healthy = status
                 .hosts
@@ -202,10 +205,11 @@ impl Record {
 
     /// Returns whether a version was on its way to the objects, and has not been promoted.
     pub(crate) fn doubts(&self, version: &Identity) -> bool {
-        let is_on_its_way = |revision: &Revision| match (&revision.pending, &version.revision) {
-            (Some(pending), Some(name)) => pending == name,
-            _ => revision.canary_digest() == Some(&version.digest),
-        };
+        let is_on_its_way =
+            |revision: &LastGoodRevision| match (&revision.pending, &version.revision) {
+                (Some(pending), Some(name)) => pending == name,
+                _ => revision.canary_digest() == Some(&version.digest),
+            };
         self.revision.as_ref().is_some_and(is_on_its_way)
             || self
                 .rejected
@@ -234,12 +238,12 @@ pub(crate) fn add_rejected(
 
 /// The place of one Configurator's record.
 #[derive(Clone)]
-pub(crate) struct RevisionStore {
+pub(crate) struct LastGoodStore {
     store: Arc<dyn ConfigStore>,
     uid: String,
 }
 
-impl RevisionStore {
+impl LastGoodStore {
     pub(crate) fn new(store: Arc<dyn ConfigStore>, uid: &str) -> Self {
         Self {
             store,

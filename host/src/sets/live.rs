@@ -36,7 +36,7 @@ use super::inventory::StoredInventory;
 use super::inventory::kept::is_unmarked;
 use super::kinds::ServedKind;
 use super::snapshot::{MemberSnapshot, ReadSource, content_hash, is_known};
-use super::status::Revisions;
+use super::status::RevisionNumbers;
 use super::surroundings::Surroundings;
 use super::transient::is_gate;
 use super::waits::Wait;
@@ -68,7 +68,7 @@ pub(crate) struct LiveSet {
     /// The time of the last observation of any member.
     pub(super) observed_at: Timestamp,
     /// The revisions, or `None` if the set has no history.
-    pub(super) revisions: Option<Revisions>,
+    pub(super) revisions: Option<RevisionNumbers>,
     /// The members that must outlive the current attempt, if the set has a container.
     pub(super) survivors: Option<Arc<super::containers::Survivors>>,
     /// The StorageClasses that are known to bind a claim only when a Pod uses it.

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use configurator_core::desired::last_word::Revision;
+use configurator_core::desired::last_word::Authority;
 use configurator_core::desired::marks;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::field_manager;
@@ -313,21 +313,21 @@ impl<'a> PreTerminator<'a> {
         &self,
         set: &mut LiveSet,
         answer: &[Request],
-        (revision, may_drop): (Revision, bool),
+        (authority, may_drop): (Authority, bool),
     ) -> Result<bool, Fault> {
         let stored = &set.stored.pre_terminate;
-        if stored.sealed == LOST && revision == Revision::OnlyProtects {
+        if stored.sealed == LOST && authority == Authority::OnlyProtects {
             return Ok(true);
         }
         let is_fixed = |name: &&str| !may_drop || stored.sent.contains_key(*name);
         let names = stored.requests.iter().map(|request| request.name.as_str());
         let fixed = names.filter(is_fixed).collect();
         let (requests, secrets) = (
-            revision.requests(&stored.requests, &fixed, answer),
+            authority.requests(&stored.requests, &fixed, answer),
             stored.secrets.clone(),
         );
         self.replace(&mut set.stored, &requests, secrets).await?;
-        Ok(revision == Revision::Replaces || answer.iter().all(|it| requests.contains(it)))
+        Ok(authority == Authority::Replaces || answer.iter().all(|it| requests.contains(it)))
     }
 
     async fn replace(

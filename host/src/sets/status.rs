@@ -29,7 +29,7 @@ const MAX_REASON: usize = 1024;
 
 /// The revisions that a status shows.
 #[derive(Clone, Copy)]
-pub(super) struct Revisions {
+pub(super) struct RevisionNumbers {
     pub(super) latest: u64,
     /// The revision that an undo has restored.
     pub(super) held: Option<u64>,
@@ -295,7 +295,7 @@ pub(super) fn complete(
     status: &mut ObjectSetStatus,
     owner: &SetOwner,
     generation: i64,
-    revisions: Option<Revisions>,
+    revisions: Option<RevisionNumbers>,
     before: Option<&ObjectSetStatus>,
     now: Timestamp,
 ) {

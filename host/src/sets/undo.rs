@@ -24,7 +24,7 @@ use super::context::SetContext;
 use super::faults::invalid;
 use super::live::LiveSet;
 use super::registry::Sets;
-use super::status::Revisions;
+use super::status::RevisionNumbers;
 use super::storage::SetStorage;
 use crate::effects::dry_run::Journal;
 use crate::records::seal::StateKey;
@@ -220,7 +220,7 @@ impl<'a> Histories<'a> {
             undo,
         };
         self.store_advanced(&mut stored, returned, options).await?;
-        set.revisions = Some(Revisions {
+        set.revisions = Some(RevisionNumbers {
             latest: stored.history.latest(),
             held: stored.history.held().map(|(number, _)| number),
         });

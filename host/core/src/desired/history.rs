@@ -72,13 +72,13 @@ pub struct ReturnedSet<'a> {
 /// An undo starts a *hold*, during which an earlier revision replaces the set that the handler returns.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct History {
-    earlier: Vec<Revision>,
-    latest: Revision,
+    earlier: Vec<SetRevision>,
+    latest: SetRevision,
     hold: Option<Hold>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-struct Revision {
+struct SetRevision {
     number: u64,
     digest: String,
     /// The set. `None` if it exceeded the size limit.
@@ -141,7 +141,7 @@ impl History {
         }
         let next = returned
             .set
-            .map(|set| Revision::new(set, returned, options));
+            .map(|set| SetRevision::new(set, returned, options));
         let is_unchanged = match &self.hold {
             Some(hold) => hold.inputs == returned.inputs,
             None => next
@@ -164,7 +164,7 @@ impl History {
             .take()
             .and_then(|hold| self.find(Some(hold.revision)))
         {
-            self.push(Revision {
+            self.push(SetRevision {
                 requests: BTreeSet::new(),
                 ..restored.clone()
             });
@@ -221,13 +221,13 @@ impl History {
         requests.chain(adopted).collect()
     }
 
-    fn find(&self, number: Option<u64>) -> Option<&Revision> {
+    fn find(&self, number: Option<u64>) -> Option<&SetRevision> {
         self.earlier
             .iter()
             .rfind(|revision| number.is_none_or(|number| number == revision.number))
     }
 
-    fn push(&mut self, mut next: Revision) {
+    fn push(&mut self, mut next: SetRevision) {
         next.number = self.latest.number.saturating_add(1);
         let before = std::mem::replace(&mut self.latest, next);
         if before.was_ready && before.set.is_some() {
@@ -241,7 +241,7 @@ impl History {
     }
 }
 
-impl Revision {
+impl SetRevision {
     fn new(set: &DesiredSet, returned: ReturnedSet<'_>, options: UndoOptions) -> Self {
         let set = DesiredSet {
             termination_policy: None,

@@ -1,7 +1,7 @@
 //! The owner's last word: what a handler says about a deletion after the owner has changed.
 //!
 //! A set stores the [digest](digest_of) of the owner for which its handler returned it. If the owner differs when the host is about to
-//! delete the members, the host [asks the handler](crate::run::inquiry) again, and [revises](Revision) the set's safeguards.
+//! delete the members, the host [asks the handler](crate::run::inquiry) again, and [revises](Authority) the set's safeguards.
 
 use std::collections::BTreeSet;
 
@@ -54,14 +54,14 @@ pub fn has_skipped_generation(owner: &Value, reported: Option<i64>) -> bool {
 
 /// How far a handler's answer may change the safeguards of a set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Revision {
+pub enum Authority {
     /// The answer replaces them.
     Replaces,
     /// The answer only adds protection. The handler has missed something, which the same deletion may have taken.
     OnlyProtects,
 }
 
-impl Revision {
+impl Authority {
     /// Returns whether the answer's policy takes the place of the stored one.
     #[must_use]
     pub fn takes_policy(self, stored: TerminationPolicy, answer: TerminationPolicy) -> bool {
@@ -176,7 +176,7 @@ mod tests {
     #[test]
     fn an_incomplete_answer_only_protects() {
         use TerminationPolicy::{Delete, KeepVolumes};
-        let (doubted, whole) = (Revision::OnlyProtects, Revision::Replaces);
+        let (doubted, whole) = (Authority::OnlyProtects, Authority::Replaces);
         assert!(
             doubted.takes_policy(Delete, KeepVolumes) && whole.takes_policy(KeepVolumes, Delete)
         );
@@ -202,11 +202,11 @@ mod tests {
         ];
         let sent = BTreeSet::from(["sent", "mended", "moved"]);
         assert_eq!(
-            Revision::Replaces.requests(&stored, &sent, &answer),
+            Authority::Replaces.requests(&stored, &sent, &answer),
             [&stored[0], &stored[2], &answer[0], &answer[2]].map(Clone::clone)
         );
         assert_eq!(
-            Revision::OnlyProtects.requests(&stored, &sent, &answer),
+            Authority::OnlyProtects.requests(&stored, &sent, &answer),
             [&stored[..], &answer[2..]].concat()
         );
     }

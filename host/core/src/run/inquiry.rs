@@ -7,7 +7,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use super::{Chain, Finish, Pause, Run, RunMember, RunStart, SetRequest, Step};
-use crate::desired::last_word::Revision;
+use crate::desired::last_word::Authority;
 use crate::fault::Reaction;
 use crate::machine::action::{Entry, Role};
 use crate::plan::Failure;
@@ -26,7 +26,7 @@ pub(super) struct Inquiry {
 #[derive(Debug, Clone, PartialEq)]
 pub enum Answer {
     /// The handler has returned this set.
-    Set(Arc<SetRequest>, Revision),
+    Set(Arc<SetRequest>, Authority),
     /// There is no set to go by.
     None(Silence),
     /// A server or the host has failed, so the deletion waits.
@@ -105,11 +105,11 @@ impl Run {
         ControlFlow::Break(match (step, self.returned_set()) {
             (Step::Execute(_) | Step::Reconcile(_), Some(request)) => {
                 let has_missed = self.inquiry.is_some_and(|inquiry| inquiry.has_missed);
-                let revision = match has_missed || request.is_partial {
-                    true => Revision::OnlyProtects,
-                    false => Revision::Replaces,
+                let authority = match has_missed || request.is_partial {
+                    true => Authority::OnlyProtects,
+                    false => Authority::Replaces,
                 };
-                Answer::Set(request.clone(), revision)
+                Answer::Set(request.clone(), authority)
             }
             (Step::Execute(plan), _) if plan.writes() => Answer::None(Silence::NeedsEffect),
             (step @ (Step::Call(_) | Step::Execute(_)), _) => return ControlFlow::Continue(step),

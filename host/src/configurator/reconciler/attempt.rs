@@ -17,7 +17,7 @@ use crate::host_context::HostContext;
 use crate::modules::SourceError;
 use crate::resource;
 use crate::rollout::canary;
-use crate::rollout::last_good::{AllRecords, Doubt, Record, Revision, RevisionStore};
+use crate::rollout::last_good::{AllRecords, Doubt, LastGoodRevision, LastGoodStore, Record};
 use crate::rollout::version::Identity;
 use crate::telemetry::metrics::Series;
 use crate::telemetry::report::reason::Reason;
@@ -161,7 +161,7 @@ impl Attempt {
     }
 
     async fn read_record(&self) -> Result<Option<Record>, Refusal> {
-        let records = RevisionStore::new(
+        let records = LastGoodStore::new(
             self.host.stores.config_store.clone(),
             &self.resource.uid().unwrap_or_default(),
         );
@@ -320,7 +320,7 @@ fn check_doubt(
     }
 }
 
-fn held(resource: &resource::Configurator, revision: &Revision, doubt: Doubt) -> Refusal {
+fn held(resource: &resource::Configurator, revision: &LastGoodRevision, doubt: Doubt) -> Refusal {
     let stable = revision.stable.digest();
     let cause = match doubt {
         Doubt::Restored => {

@@ -19,7 +19,7 @@ use crate::host_context::HostContext;
 use crate::resource::{Configurator, RolledBackStatus};
 use crate::rollout::last_good::modules::KeptModules;
 use crate::rollout::last_good::parameters::OwnParameters;
-use crate::rollout::last_good::{KeptModule, Record, Revision, add_rejected};
+use crate::rollout::last_good::{KeptModule, LastGoodRevision, Record, add_rejected};
 use crate::rollout::version::revision_of;
 use crate::shards::{Permit, Shards};
 use crate::tasks::in_background;
@@ -362,7 +362,7 @@ impl Update {
                     _ => earlier.parameters_of((previous.digest(), None), resource.status.as_ref()),
                 };
             }
-            let mut revision = Revision {
+            let mut revision = LastGoodRevision {
                 generation: loaded.declared.metadata.generation.unwrap_or_default(),
                 spec: loaded.declared.spec.clone(),
                 flows: loaded.flows.clone(),

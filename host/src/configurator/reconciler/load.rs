@@ -30,7 +30,7 @@ use crate::parameters::{ParameterSources, SourcedParameters};
 use crate::recording::Recorder;
 use crate::resource;
 use crate::rollout::canary;
-use crate::rollout::last_good::Revision;
+use crate::rollout::last_good::LastGoodRevision;
 use crate::rollout::pinned_modules::PinnedModules;
 use crate::telemetry::observer::Notice;
 use crate::telemetry::report::reason::Reason;
@@ -84,7 +84,7 @@ pub(super) struct Earlier<'a> {
     /// The digest of the module that ran last.
     pub(super) last: Option<&'a str>,
     /// The stored revision, if that is what the host loads.
-    pub(super) revision: Option<&'a Revision>,
+    pub(super) revision: Option<&'a LastGoodRevision>,
 }
 
 /// Fetches the module of a checked Configurator. Checks that the Configurator is compatible with the module and the cluster.

@@ -23,7 +23,7 @@ use crate::modules::{FetchedModule, PolicyError, PolicyOwner, SourceError};
 use crate::recording::Recorder;
 use crate::resource::{self, ConfiguratorSpec, ConfiguratorStatus, DeclaredModule, SourceSpec};
 use crate::rollout::last_good::modules::KeptModules;
-use crate::rollout::last_good::{KeptModule, Revision};
+use crate::rollout::last_good::{KeptModule, LastGoodRevision};
 use crate::rollout::pinned_modules::PinnedModules;
 use crate::rollout::source_code::SourceTexts;
 use crate::rollout::source_code::history::SourceHistory;
@@ -40,7 +40,7 @@ pub(super) struct ModuleLoader<'a> {
     /// The status at the start of the load.
     pub(super) status: Option<&'a ConfiguratorStatus>,
     /// The stored revision whose modules replace those of the sources.
-    pub(super) revision: Option<&'a Revision>,
+    pub(super) revision: Option<&'a LastGoodRevision>,
 }
 
 /// The modules of a Configurator.

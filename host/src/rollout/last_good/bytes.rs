@@ -24,7 +24,7 @@ use flate2::bufread::{GzDecoder, GzEncoder};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::RevisionStore;
+use super::LastGoodStore;
 use crate::modules::MAX_MODULE_SIZE;
 use crate::sinks::configstore::{Condition, ConfigStore, Fence};
 
@@ -231,7 +231,7 @@ impl StoredBytes<'_> {
 
     /// Removes the modules if the Configurator has no record anymore.
     pub(crate) async fn remove_if_orphaned(&self) -> Result<(), Fault> {
-        match RevisionStore::new(self.store.clone(), self.uid)
+        match LastGoodStore::new(self.store.clone(), self.uid)
             .read()
             .await?
         {

@@ -10,7 +10,7 @@ use configurator_guest::bytes::ModuleBytes;
 use configurator_guest::chart::is_chart;
 
 use super::bytes::StoredBytes;
-use super::{Export, KeptModule, Record, Revision, RevisionStore};
+use super::{Export, KeptModule, LastGoodRevision, LastGoodStore, Record};
 use crate::host_context::HostContext;
 use crate::modules::{ExportedModule, ModulePolicies, ModuleSource, SourceError};
 use crate::rollout::source_code::history::SourceHistory;
@@ -19,7 +19,7 @@ use crate::tenancy::policies::NamespacePolicy;
 
 /// The modules that the store has for one Configurator.
 pub(crate) struct KeptModules {
-    pub(crate) records: RevisionStore,
+    pub(crate) records: LastGoodStore,
     source: Arc<dyn ModuleSource>,
     background: Background,
     turn: Arc<tokio::sync::Mutex<()>>,
@@ -31,7 +31,7 @@ pub(crate) type Exported = BTreeMap<String, ModuleBytes>;
 impl KeptModules {
     pub(crate) fn new(host: &HostContext, uid: &str) -> Self {
         Self {
-            records: RevisionStore::new(host.stores.config_store.clone(), uid),
+            records: LastGoodStore::new(host.stores.config_store.clone(), uid),
             source: host.handlers.modules.clone(),
             background: host.handlers.background.clone(),
             turn: host.stores.module_turn.clone(),
@@ -112,7 +112,7 @@ impl KeptModules {
     /// Adds what the sources say about the modules. If a source no longer has a module, its entry in the `earlier` record stays.
     pub(crate) async fn describe(
         &self,
-        revision: &mut Revision,
+        revision: &mut LastGoodRevision,
         earlier: &Record,
         policies: &ModulePolicies,
     ) -> Exported {
@@ -147,7 +147,7 @@ impl KeptModules {
     pub(crate) async fn store(
         &self,
         (namespace, policies): (&str, &ModulePolicies),
-        revision: &Revision,
+        revision: &LastGoodRevision,
         mut exported: Exported,
         fences: &[Fence],
     ) -> Result<Vec<String>, Fault> {

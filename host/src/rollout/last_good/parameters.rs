@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{Record, Revision};
+use super::{LastGoodRevision, Record};
 use crate::resource::ConfiguratorStatus;
 use crate::rollout::version::{Inline, revision_of};
 
@@ -34,7 +34,7 @@ enum Kept {
 impl Record {
     /// Returns what a record without the field means. A host of 0.4.0 gave every module the parameters of the spec, which are the stable
     /// module's own only if no other module was declared.
-    fn implied_parameters(&self, revision: &Revision) -> KeptParameters {
+    fn implied_parameters(&self, revision: &LastGoodRevision) -> KeptParameters {
         KeptParameters {
             stable: match revision.canary.is_none() && self.rejected.is_empty() {
                 true => Kept::OfSpec,

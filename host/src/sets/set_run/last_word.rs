@@ -2,7 +2,9 @@
 //!
 //! The *safeguards* are the termination policy, the `on-delete` of each member, and the requests of `pre-terminate`.
 
-use configurator_core::desired::last_word::{Revision, has_new_generation, has_skipped_generation};
+use configurator_core::desired::last_word::{
+    Authority, has_new_generation, has_skipped_generation,
+};
 use configurator_core::fault::Fault;
 use configurator_core::graph::entry::OnDelete;
 use configurator_core::graph::member::MemberKey;
@@ -37,7 +39,7 @@ pub(crate) struct Question {
 /// A question, and the set with which the handler has answered it.
 pub(crate) struct Reply {
     pub(crate) question: Question,
-    pub(crate) set: Result<(std::sync::Arc<SetRequest>, Revision), Silence>,
+    pub(crate) set: Result<(std::sync::Arc<SetRequest>, Authority), Silence>,
 }
 
 impl SetRun<'_> {
@@ -76,8 +78,8 @@ impl SetRun<'_> {
             ..
         } = reply.question;
         let revised = match reply.set {
-            Ok((request, revision)) => {
-                self.revise(set, live, &request, (revision, has_changed))
+            Ok((request, authority)) => {
+                self.revise(set, live, &request, (authority, has_changed))
                     .await?
             }
             Err(silence) => Err(silence),
@@ -128,7 +130,7 @@ impl SetRun<'_> {
         set: &mut LiveSet,
         owner: &Value,
         request: &SetRequest,
-        (revision, has_changed): (Revision, bool),
+        (authority, has_changed): (Authority, bool),
     ) -> Result<Result<(), Silence>, Fault> {
         let SetContext {
             run,
@@ -147,9 +149,9 @@ impl SetRun<'_> {
             Err(fault) => return Ok(Err(Silence::Failed(fault.message))),
         };
         let of_members = if has_changed {
-            revision
+            authority
         } else {
-            Revision::OnlyProtects
+            Authority::OnlyProtects
         };
         for entry in compiled.checked.graph.entries() {
             if set.members.get(&entry.key).is_some()
@@ -168,7 +170,7 @@ impl SetRun<'_> {
             *stored = policy;
         }
         let has_all = PreTerminator::new(&self.context)
-            .revise(set, requests, (revision, has_changed))
+            .revise(set, requests, (authority, has_changed))
             .await?;
         self.note_skipped_states(set, owner, has_changed);
         self.retain_dropped_volumes(set, owner, Some(&compiled));
