@@ -10,7 +10,7 @@
 //! | `Progressing` | The host is writing or pruning members, or waits for them. |
 //! | `Ready` | All entries are ready, and no prune is due. |
 //! | `Failed` | A member has failed or cannot be deleted, or the host refuses the inventory. |
-//! | `Unconfirmed` | A prune waits for a user's confirmation. It is too large, or would delete a container such as a Namespace. |
+//! | `Unconfirmed` | A prune waits for a user's confirmation, for example because it is too large or would delete a Namespace. |
 //! | `Suspended` | The owner's annotation suspends the set, so the host writes no member. |
 //! | `Drifted` | Another client has changed or deleted a member, and the host has no current set from which to repair it. |
 //! | `Untended` | The owner no longer matches `spec.watch`. The members stay without repairs until the owner is deleted. |

@@ -19,7 +19,7 @@
 //! - A restart does not change what runs, as long as the stored revision is usable. A new host chooses what a host that never restarted
 //!   would still have.
 //! - The stored revision never gets around a missing grant. After a denial, it can only serve its webhooks.
-//! - `spec.suspend` takes effect even if the rest of its generation is broken.
+//! - A broken generation with `spec.suspend` suspends the stored revision that takes its place.
 //! - A revision that was rolled back does not start again by itself. It takes a pin, a new attempt, or a spec without a rollout.
 //! - If the spec asks for a rehearsal and the stable revision cannot run beside the new one, the new one waits for an approval.
 //!
