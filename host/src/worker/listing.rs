@@ -381,6 +381,8 @@ impl Worker {
         };
         let key = object.key();
         let is_lost = self.follow_finalizer(&object, false);
+        let had_lost_finalizer = self.has_lost_finalizer(&key);
+        let may_lose_finalizer = self.uid_of(&key).is_some() && !object.is_deleting();
         let actions = self.observe(object, appeared_at);
         self.execute(actions);
         self.check_failed_cleanup(&key);
@@ -388,6 +390,14 @@ impl Worker {
             self.on_members(key.clone());
         }
         self.restore_own_fields(&key);
+        // No manager owns the finalizer of an object that was created without fields.
+        if may_lose_finalizer
+            && !had_lost_finalizer
+            && self.has_lost_finalizer(&key)
+            && !self.queue.is_running(&key)
+        {
+            self.repair_drift(&key);
+        }
         if self.listing.is_complete() {
             self.deliver(&key);
         }
