@@ -447,17 +447,13 @@ impl<'a> MemberActions<'a> {
                     {
                         Err(fault)
                     }
-                    Ok(None) | Err(_) => self.observe(member).await,
                     // The server answers with a status or with the object, which has a timestamp unless it is gone.
-                    Ok(Some(response)) => {
-                        let remains = object_in(&response).filter(|object| {
-                            !text(object, "/metadata/deletionTimestamp").is_empty()
-                        });
-                        Ok(ActionOutcome::Observed(
-                            remains.map(Box::new),
-                            ReadSource::Read,
-                        ))
+                    Ok(Some(response))
+                        if text(&response.to_value(), "/metadata/deletionTimestamp").is_empty() =>
+                    {
+                        Ok(ActionOutcome::Observed(None, ReadSource::Read))
                     }
+                    _ => self.observe(member).await,
                 }
             }
             PreparedStep::Release(release) => self.release(member, *release).await,

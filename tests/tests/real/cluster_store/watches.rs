@@ -74,12 +74,12 @@ async fn idle_requests(site: &Site) -> (usize, usize) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_new_set_costs_ten_requests_and_an_idle_one_none() -> Result<()> {
+async fn a_new_set_costs_nine_requests_and_an_idle_one_none() -> Result<()> {
     let (site, world) = start(None).await?;
     site.wire.take_counts();
     site.apply("b", 1).await?;
     pass(40).await;
-    assert_eq!(site.wire.take_counts(), (2, 8));
+    assert_eq!(site.wire.take_counts(), (1, 8));
     world.stop().await?;
     let world = site.start().await?;
     pass(20).await;
