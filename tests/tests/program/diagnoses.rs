@@ -427,3 +427,13 @@ fn a_failure_that_a_later_step_hides_is_shown_when_the_result_is_accepted() -> R
     assert_eq!(simulate(&sandbox, "")?, "✓ test TIME\n1 passed, 0 failed\n");
     Ok(())
 }
+
+#[test]
+fn a_count_without_a_namespace_covers_all_namespaces() -> Result<()> {
+    let operator =
+        format!("{HEAD}  chain: {{phases: [{{name: root}}]}}\n  parameters: {{root: {{}}}}");
+    let expect = "expect: {objects: [{apiVersion: v1, kind: ServiceAccount, count: 0}]}";
+    let printed = simulate(&sandbox(&operator, expect)?, "--update")?;
+    assert!(printed.contains("found 1 object, not 0"), "{printed}");
+    Ok(())
+}

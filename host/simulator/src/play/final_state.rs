@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use configurator_core::desired::marks;
 use configurator_core::partition::NAMESPACES;
-use configurator_core::request::{ObjectRef, api_version};
+use configurator_core::request::{ObjectRef, api_version, group_of};
 use configurator_host::objects::{self, text};
 use configurator_host::observer::Notice;
 use configurator_host::resource;
@@ -262,7 +262,19 @@ impl World<'_> {
         if !name.name.is_empty() {
             return Ok(Vec::from_iter(self.find(expected).await?));
         }
-        let listed = self.api(&name).await?.list(&ListParams::default()).await?;
+        let mut api = self.api(&name).await?;
+        if name.namespace.is_empty()
+            && let Some((resource, _)) =
+                objects::preferred_kind(&self.client, group_of(&name.api_version), &name.kind)
+                    .await?
+        {
+            let resource = ApiResource {
+                api_version: name.api_version.clone(),
+                ..resource
+            };
+            api = objects::api_for(self.client.clone(), &resource, "");
+        }
+        let listed = api.list(&ListParams::default()).await?;
         // The items of a list may lack their kind.
         let types = TypeMeta {
             api_version: name.api_version,
