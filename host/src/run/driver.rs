@@ -217,6 +217,15 @@ impl Driver {
             let reaction = fault.kind.reaction();
             step = Step::Finish(self.run.restart(host_failure(fault, reaction)));
         }
+        if self.run.chain() == Chain::Deletion
+            && self.run.configurator().deletion.is_handled()
+            && let Some(set_run) = self.set_run()
+            && let Err(fault) = Box::pin(set_run.store_orphaning()).await
+        {
+            self.recording = None;
+            let reaction = fault.kind.reaction();
+            step = Step::Finish(self.run.restart(host_failure(fault, reaction)));
+        }
         if self.context.claims_every_object
             && matches!(step, Step::Call(_))
             && let Err(fault) = Box::pin(self.claim(self.run.members())).await

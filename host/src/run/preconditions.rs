@@ -17,7 +17,7 @@ use configurator_core::run::{Finish, RunEnd, RunMember, RunOutcome, host_failure
 use parking_lot::Mutex;
 
 use super::driver::{PausedWork, RunContext, RunReport};
-use super::progress::Progress;
+use super::progress::{HELD_BY_OTHERS, Progress};
 use crate::records::ledger::Ledger;
 use crate::shards::Permit;
 use crate::telemetry::events::{HostEvent, Subject};
@@ -50,8 +50,10 @@ enum Obstacle {
     PendingCleanup(String),
     /// The successor with this uid has begun.
     Superseded(String),
-    /// The object has had its cleanup. Only its set, or the finalizer of another client, keeps it.
+    /// The object has left the selection, and has had its cleanup. Only its set keeps its finalizer.
     CleanedUp,
+    /// The object is being deleted, and only the finalizers of other clients hold it.
+    TooLate,
     Fault(Fault),
 }
 
@@ -108,7 +110,7 @@ impl Preconditions {
         namesakes: Option<&Namesakes>,
     ) -> Result<(), Obstacle> {
         if self.is_too_late {
-            return Err(Obstacle::CleanedUp);
+            return Err(Obstacle::TooLate);
         }
         self.restore_finalizer(member).await?;
         if self.may_be_deselected {
@@ -254,6 +256,11 @@ impl Preconditions {
                 finish
             }
             Obstacle::CleanedUp => Finish::Succeeded,
+            Obstacle::TooLate => {
+                let progress = Progress::Waiting(HELD_BY_OTHERS.to_owned());
+                self.report(member, &Redacted::outside_run(progress)).await;
+                Finish::Succeeded
+            }
             Obstacle::Superseded(successor) => {
                 let message = format!(
                     "the host skips the cleanup, because it has already run for a new object with this name (uid {successor})"

@@ -19,6 +19,10 @@ use crate::telemetry::redaction::{Redact, Redacted, Redactor};
 /// The maximum length of a message in a status, in characters.
 pub(crate) const MAX_MESSAGE: usize = 1024;
 
+/// The message of a deleted object that no longer has the host's finalizer.
+pub(super) const HELD_BY_OTHERS: &str =
+    "the object is being deleted, and waits for the finalizers of others";
+
 /// The state of an object after an attempt.
 pub(crate) enum Progress {
     Ready,

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::Driver;
 use crate::run::object_status::{is_being_deleted, merge};
-use crate::run::progress::Progress;
+use crate::run::progress::{HELD_BY_OTHERS, Progress};
 use crate::run::steps::Performer as _;
 use crate::sets::Unattended;
 use crate::telemetry::events::{CONFIGURE, HostEvent, Subject};
@@ -203,8 +203,7 @@ impl Driver {
             if let (Progress::Waiting(awaited), Chain::Phases) = (&mut progress, self.run.chain())
                 && is_being_deleted(member)
             {
-                "the object is being deleted, and waits for the finalizers of others"
-                    .clone_into(awaited);
+                HELD_BY_OTHERS.clone_into(awaited);
             }
             self.redactor.pass(match self.reports_earlier_set() {
                 true => progress.with_set(&self.context, &member.uid),

@@ -16,6 +16,7 @@ use crate::objects::text;
 use crate::sets::abandonment::{self, Abandonment};
 use crate::sets::context::SetContext;
 use crate::sets::faults::failed;
+use crate::sets::inventory::LoadError;
 use crate::sets::inventory::word::Word;
 use crate::sets::leftovers;
 use crate::sets::live::LiveSet;
@@ -141,13 +142,7 @@ impl SetRun<'_> {
         self.storage.stamp(&mut set).await?;
         set.start_termination();
         set.retry_unserved_kinds();
-        if sets.is_orphaning(&member.uid) && set.stored.exists() {
-            // Save the decision first, because the next host could not make it.
-            set.members.retain_all();
-            set.stored.pre_terminate = PreTerminate::default();
-            set.stored.set_word(Word::Orphaned);
-            self.storage.save(&mut set).await?;
-        }
+        self.note_orphaning(member, &mut set).await?;
         if exists
             && let Some(question) =
                 Box::pin(self.hear_owner(&mut set, (member, &object), reply)).await?
@@ -196,6 +191,39 @@ impl SetRun<'_> {
                 outcome => outcome,
             },
         ))
+    }
+
+    /// Stores the choice of `--cascade=orphan` before the phases of a cleanup, which may outlast this host.
+    pub(crate) async fn store_orphaning(&self) -> Result<(), Fault> {
+        let SetContext { run, sets, .. } = self.context;
+        let owner = run.members().first();
+        let Some(member) = owner.filter(|owner| sets.is_orphaning(&owner.uid)) else {
+            return Ok(());
+        };
+        let TakenSet { live, inbox, .. } = sets.take(&member.key, &member.uid);
+        let mut set = match live {
+            Some(live) => live,
+            None => match self.storage.try_load(&inventory_owner(run, member)).await {
+                Ok(set) => set,
+                // The host deletes no member of such a set, and a user may abandon it.
+                Err(LoadError::Damaged(_)) => return Ok(()),
+                Err(LoadError::Request(fault)) => return Err(fault),
+            },
+        };
+        self.note_orphaning(member, &mut set).await?;
+        self.put(set, &inbox, AttemptEnd::Waiting(None));
+        Ok(())
+    }
+
+    /// Saves that the members of an owner stay, if its deletion has asked for that. The next host could not find it out.
+    async fn note_orphaning(&self, member: &RunMember, set: &mut LiveSet) -> Result<(), Fault> {
+        if self.context.sets.is_orphaning(&member.uid) && set.stored.exists() {
+            set.members.retain_all();
+            set.stored.pre_terminate = PreTerminate::default();
+            set.stored.set_word(Word::Orphaned);
+            self.storage.save(set).await?;
+        }
+        Ok(())
     }
 
     /// Makes the status of a set say that it is no longer current.

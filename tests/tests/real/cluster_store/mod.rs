@@ -6,6 +6,7 @@ mod hosts;
 mod isolation;
 mod secrets;
 mod set_costs;
+mod set_deletions;
 mod terms;
 mod watches;
 mod wire;

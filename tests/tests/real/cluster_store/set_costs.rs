@@ -18,8 +18,8 @@ use crate::savings::tap::Tap;
 
 const OWNERS: usize = 50;
 
-struct Operator {
-    site: Site,
+pub struct Operator {
+    pub site: Site,
     tap: Tap,
 }
 
@@ -28,7 +28,7 @@ impl Operator {
         Self::with(&json!({})).await
     }
 
-    async fn with(fields: &Value) -> Result<Self> {
+    pub async fn with(fields: &Value) -> Result<Self> {
         let mut spec = json!({
             "capabilities": null, "manages": [{"apiVersion": "v1", "kind": "ConfigMap"}], "statusConditions": true,
             "parameters": {"root": {"requests": null, "desiredAt": "/spec/set"}},
@@ -40,7 +40,7 @@ impl Operator {
     }
 
     /// Gives an owner one ConfigMap for each text.
-    async fn apply(&self, owner: usize, texts: &[&str]) -> Result<()> {
+    pub async fn apply(&self, owner: usize, texts: &[&str]) -> Result<()> {
         let entries = Vec::from_iter(texts.iter().enumerate().map(|(index, text)| {
             let name = format!("o{owner}-{index}");
             json!({"name": name, "object": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": {"text": text}}})
@@ -124,7 +124,7 @@ impl Operator {
         Ok(all.find(|set| set.spec.owner.name == owner).unwrap())
     }
 
-    async fn text_of(&self, member: &str) -> Result<Value> {
+    pub async fn text_of(&self, member: &str) -> Result<Value> {
         let api: Api<ConfigMap> = Api::default_namespaced(self.site.wire.direct.clone());
         Ok(json!(api.get(member).await?.data)["text"].take())
     }
@@ -361,41 +361,4 @@ async fn a_report_about_a_changed_member_does_not_wait_for_its_watch() -> Result
         settle(&world).await?;
     }
     world.stop().await
-}
-
-#[tokio::test(start_paused = true)]
-async fn an_owner_that_another_finalizer_holds_gets_no_members_again() -> Result<()> {
-    let cleanup = json!({"deletion": {"by": "Finalizer", "phases": [{"name": "gone", "handler": "root"}]}, "parameters": {"gone": {}}});
-    for fields in [json!({}), cleanup] {
-        let operator = Operator::with(&fields).await?;
-        let world = operator.site.start().await?;
-        operator.apply(0, &["1"]).await?;
-        settle(&world).await?;
-        let owners = &operator.site.things.api;
-        let hold =
-            json!([{"op": "add", "path": "/metadata/finalizers/-", "value": "example.org/hold"}]);
-        let hold = Patch::Json::<()>(serde_json::from_value(hold)?);
-        owners.patch("o0", &PatchParams::default(), &hold).await?;
-        operator.site.delete("o0").await?;
-        let is_cleaned = async || -> Result<()> {
-            let owner = owners.get("o0").await?;
-            assert_eq!(owner.finalizers(), ["example.org/hold"]);
-            assert_ne!(owner.data["status"]["conditions"][0]["status"], "True");
-            assert!(operator.text_of("o0-0").await.is_err(), "{fields}");
-            Ok(())
-        };
-        settle(&world).await?;
-        is_cleaned().await?;
-        world.stop().await?;
-        let world = operator.site.start().await?;
-        is_cleaned().await?;
-        let release = Patch::Merge(json!({"metadata": {"finalizers": null}}));
-        owners
-            .patch("o0", &PatchParams::default(), &release)
-            .await?;
-        settle(&world).await?;
-        assert!(owners.get_opt("o0").await?.is_none());
-        world.stop().await?;
-    }
-    Ok(())
 }
