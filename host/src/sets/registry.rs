@@ -10,12 +10,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use configurator_core::fault::Fault;
+use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::MemberKey;
 use configurator_core::lifecycle::SetFacts;
 use configurator_core::request::ObjectRef;
 use configurator_core::run::{Run, RunMember};
 use configurator_core::time::Timestamp;
+use kube::api::ApiResource;
 use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value;
 use tokio::sync::Notify;
@@ -30,14 +31,16 @@ use super::member_index::MemberIndex;
 use super::owner::inventory_owner;
 use super::snapshot::ReadSource;
 use super::states::State;
+use super::status;
 use super::stores::Stores;
 use super::surroundings::Surroundings;
 use super::watched_kinds::{WatchedKind, WatchedKinds};
 use crate::records::part::Part;
 use crate::records::seal::HostKey;
-use crate::resource::object_set::SetOwner;
+use crate::resource::object_set::{ObjectSetStatus, SetOwner};
 use crate::sinks::configstore::Fence;
 use crate::telemetry::metrics::{SetCounts, SetMetrics};
+use crate::telemetry::redaction::Redacted;
 use crate::watching::informers::Budget;
 use crate::watching::watched::LazyObject;
 
@@ -338,6 +341,27 @@ impl Sets {
     pub(crate) async fn is_untended(&self, owner: &ObjectRef, uid: &str) -> Result<bool, Fault> {
         let status = self.inventories.status(&identity(owner, uid)).await?;
         Ok(status.as_ref().and_then(State::of) == Some(State::Untended))
+    }
+
+    /// Ends the readiness of a set whose owner is gone, because nothing follows its members any more.
+    pub(crate) async fn report_ownerless(
+        &self,
+        (resource, key, uid): (&ApiResource, &ObjectRef, &str),
+        now: Timestamp,
+    ) -> Result<(), Fault> {
+        let owner = SetOwner {
+            api_version: resource.api_version.clone(),
+            kind: resource.kind.clone(),
+            ..identity(key, uid)
+        };
+        let message = "the owner is gone without a cleanup; see the status of the Configurator";
+        let fault = Fault::new(FaultKind::ResourceNotFound, message);
+        let status = |before: Option<&ObjectSetStatus>| {
+            let kept = before.filter(|before| State::of(before) != Some(State::Ready));
+            let failed = || status::of_refusal(&fault, &owner, before, now);
+            Redacted::outside_run(kept.cloned().unwrap_or_else(failed))
+        };
+        self.inventories.publish_unopened(&owner, status).await
     }
 
     /// Returns the owner, its uid and the name of each inventory. Returns none without the permission, which the Configurator's status

@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use configurator_core::handler::WatchEvent;
 use configurator_core::request::ObjectRef;
 use configurator_core::retry::Attempts;
 use configurator_core::run::{Chain, Pause, RunEnd, RunMember};
@@ -14,6 +15,7 @@ use futures::stream::FuturesUnordered;
 
 use super::Worker;
 use crate::run::object_records::Inspection;
+use crate::run::object_status::is_being_deleted;
 use crate::sets::Unattended;
 use crate::shards::{ConfiguratorClaim, Permit};
 use crate::tasks::{TaskKind, if_some};
@@ -72,11 +74,16 @@ impl Worker {
         let Some(sets) = &self.parts.context.sets else {
             return;
         };
+        // A normal run leaves the set of a deleted owner alone.
+        let is_too_late = || owner.event != WatchEvent::Deleted && is_being_deleted(owner);
+        let has_cleanup = self.parts.configurator.deletion.is_handled();
         let why = match end {
+            RunEnd::Paused(Pause::Members { .. }) if is_too_late() => Unattended::NoSet,
             RunEnd::Paused(Pause::Members { .. }) => return,
             _ if end.failure().is_some() => Unattended::Failure,
             RunEnd::Paused(_) => Unattended::NoSet,
             _ if !runs_again && sets.is_outdated(&owner.uid) == Some(true) => Unattended::NoSet,
+            _ if has_cleanup && is_too_late() => Unattended::NoSet,
             RunEnd::Finished(_) => return,
         };
         let inspection = Box::new(Inspection {

@@ -164,7 +164,7 @@ impl Worker {
                             restore::NEW
                         ),
                         false => format!(
-                            "run `configurator release {} --object {key}` and delete the members that it prints",
+                            "run `configurator release {} --object {key}` and delete those of the printed members that you do not need",
                             configurator.key
                         ),
                     };
@@ -212,7 +212,13 @@ impl Worker {
                 let read = async {
                     // An owner that the Configurator no longer selects keeps its set.
                     let is_gone = context.read_watched(&key, &uid).await?.is_none();
-                    Ok(is_gone && has_inventory(&context, &key, &uid).await?)
+                    let is_ownerless = is_gone && has_inventory(&context, &key, &uid).await?;
+                    if let (true, Some(sets)) = (is_ownerless, &context.sets) {
+                        let owner = (&context.resource, &key, uid.as_str());
+                        // The status of the Configurator names the set in any case.
+                        let _ = sets.report_ownerless(owner, context.clock.now()).await;
+                    }
+                    Ok(is_ownerless)
                 };
                 let is_ownerless = within_timeout(&context, read).await;
                 Some(Finding::Ownerless(key, uid, inventory, is_ownerless).into())
@@ -233,7 +239,7 @@ impl Worker {
         }
         let configurator = &self.parts.configurator.key;
         let message = format!(
-            "the object is gone without a cleanup, and has left the ObjectSet {inventory}; restore the object, or run `configurator release {configurator} --object {key}` and delete the members that it prints"
+            "the object is gone without a cleanup, and has left the ObjectSet {inventory}; restore the object, or run `configurator release {configurator} --object {key}` and delete those of the printed members that you do not need"
         );
         tracing::warn!(%configurator, object = %key, "{message}");
         let status = FailureStatus {

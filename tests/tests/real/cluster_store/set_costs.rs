@@ -118,7 +118,7 @@ impl Operator {
         .join(", ")
     }
 
-    async fn set_of(&self, owner: &str) -> Result<ObjectSet> {
+    pub async fn set_of(&self, owner: &str) -> Result<ObjectSet> {
         let api: Api<ObjectSet> = Api::default_namespaced(self.site.wire.direct.clone());
         let mut all = api.list(&Default::default()).await?.into_iter();
         Ok(all.find(|set| set.spec.owner.name == owner).unwrap())

@@ -1,8 +1,11 @@
 //! The deletion of a set across a restart.
 
+use std::time::Duration;
+
 use anyhow::Result;
-use kube::ResourceExt as _;
+use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{DeleteParams, Patch, PatchParams};
+use kube::{Api, ResourceExt as _};
 use serde_json::json;
 
 use super::hosts::settle;
@@ -73,4 +76,31 @@ async fn the_choice_to_orphan_outlasts_a_restart_during_the_cleanup() -> Result<
     assert!(owners.get_opt("o0").await?.is_none());
     assert_eq!(operator.text_of("o0-0").await?, "1");
     world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_set_whose_owner_was_deleted_without_the_finalizer_does_not_stay_ready() -> Result<()> {
+    let cleanup = json!({"deletion": {"by": "Finalizer", "phases": [{"name": "gone", "handler": "root"}]}, "parameters": {"gone": {}}});
+    let (held, plain) = (json!(["example.org/hold"]), json!({}));
+    for (fields, finalizers) in [(&plain, &held), (&cleanup, &held), (&plain, &json!([]))] {
+        let operator = Operator::with(fields).await?;
+        let world = operator.site.start().await?;
+        operator.apply(0, &["1"]).await?;
+        settle(&world).await?;
+        world.stop().await?;
+        let patch = Patch::Merge(json!({"metadata": {"finalizers": finalizers}}));
+        let owners = &operator.site.things.api;
+        owners.patch("o0", &PatchParams::default(), &patch).await?;
+        operator.site.delete("o0").await?;
+        let world = operator.site.start_unsettled().await?;
+        tokio::time::sleep(Duration::from_secs(30)).await;
+        let members: Api<ConfigMap> = Api::default_namespaced(operator.site.wire.direct.clone());
+        members.delete("o0-0", &DeleteParams::default()).await?;
+        tokio::time::sleep(Duration::from_secs(30)).await;
+        let status = operator.set_of("o0").await?.status.unwrap();
+        assert_ne!(status.state, "Ready", "{fields} {finalizers}");
+        assert!(operator.text_of("o0-0").await.is_err());
+        world.stop().await?;
+    }
+    Ok(())
 }
