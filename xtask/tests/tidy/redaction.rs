@@ -16,6 +16,7 @@ fn only_the_listed_files_publish_without_a_redactor() {
             host/src/machine/handler_status.rs
             host/src/run/preconditions.rs
             host/src/run/turn/reporting.rs
+            host/src/sets/registry.rs
             host/src/worker/holds.rs"#]],
     );
     // Inside a run, use `RunPublisher::emit`.
