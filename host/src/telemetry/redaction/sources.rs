@@ -306,7 +306,7 @@ impl Redactor {
                 }
                 Source::Login(body) => {
                     let body = str::from_utf8(body).unwrap_or_default();
-                    collect_response(trimmed(body.trim_start_matches('\u{feff}')), &mut found);
+                    collect_response(trimmed(body), &mut found);
                 }
             }
         }
