@@ -110,6 +110,44 @@ runs:
     phase: root
     requests: []
   ends:
-  - succeeded
+  - waits for members of its set
   objects:
   - Added default/shop
+- calls:
+  - attempt: 1
+    desired:
+      entries:
+      - dependsOn:
+        - web
+        name: open
+        object:
+          apiVersion: v1
+          kind: ConfigMap
+          metadata:
+            name: open
+      - name: web
+        object:
+          apiVersion: apps/v1
+          kind: Deployment
+          metadata:
+            name: web
+          spec:
+            selector:
+              matchLabels:
+                app: web
+            template:
+              metadata:
+                annotations:
+                  workloads.configurator.dev/ready-after: 1m
+                labels:
+                  app: web
+              spec:
+                containers:
+                - image: web
+                  name: web
+    phase: root
+    requests: []
+  ends:
+  - succeeded
+  objects:
+  - Modified default/shop

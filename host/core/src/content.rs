@@ -3,7 +3,6 @@
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 
-use crate::field::text;
 use crate::request::ObjectRef;
 use crate::{field_manager, unreported};
 
@@ -13,7 +12,12 @@ use crate::{field_manager, unreported};
 /// The digest excludes the generation because the server increments it on every change of the spec, including the Configurator's own
 /// changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
-pub struct ContentDigest([u8; 16]);
+pub struct ContentDigest {
+    bytes: [u8; 16],
+    /// The digest without the Configurator's finalizer. It differs from `bytes` if the server has recorded no manager for the finalizer,
+    /// as for an object that was created with only a name.
+    before_finalizer: [u8; 16],
+}
 
 impl ContentDigest {
     /// Computes the digest of a [projected](crate::projection) object. `managed_fields` are the managed fields that the server sent with
@@ -28,26 +32,55 @@ impl ContentDigest {
         }
         let manager = field_manager::of_requests(configurator);
         let mut owned = own_fields(managed_fields, &manager);
-        let finalizer = (object.pointer("/metadata/finalizers").is_some()
-            && is_untracked(managed_fields, &manager))
-        .then(|| finalizer_field(configurator));
+        let bytes = digest_without(object, &owned);
+        let is_owned = |fields: &&Map<String, Value>| {
+            (fields.get("f:metadata")).is_some_and(|fields| fields.get("f:finalizers").is_some())
+        };
+        let finalizers = (object.pointer("/metadata/finalizers")).and_then(Value::as_array);
+        let finalizer = finalizers
+            .filter(|_| !owned.iter().any(is_owned))
+            .and_then(|finalizers| finalizer_field(finalizers, configurator));
         owned.extend(finalizer.as_ref().and_then(Value::as_object));
-        let mut hash = Sha256::new();
-        if let Value::Object(fields) = object {
-            hash_object(&mut hash, fields, &owned, Level::Root);
+        Self {
+            bytes,
+            before_finalizer: finalizer
+                .as_ref()
+                .map_or(bytes, |_| digest_without(object, &owned)),
         }
-        let mut bytes = [0; 16];
-        for (to, from) in bytes.iter_mut().zip(hash.finalize()) {
-            *to = from;
-        }
-        Self(bytes)
     }
 
     /// Returns the bytes of the digest.
     #[must_use]
     pub const fn bytes(self) -> [u8; 16] {
-        self.0
+        self.bytes
     }
+
+    /// Returns the digest that the object had before the host added its finalizer.
+    pub(crate) const fn before_finalizer(self) -> Self {
+        Self {
+            bytes: self.before_finalizer,
+            ..self
+        }
+    }
+}
+
+fn digest_without(object: &Value, owned: &[&Map<String, Value>]) -> [u8; 16] {
+    let mut hash = Sha256::new();
+    if let Value::Object(fields) = object {
+        hash_object(&mut hash, fields, owned, Level::Root);
+    }
+    let mut bytes = [0; 16];
+    for (to, from) in bytes.iter_mut().zip(hash.finalize()) {
+        *to = from;
+    }
+    bytes
+}
+
+/// Returns the field set of a Configurator's finalizer, if that is one of `finalizers`.
+fn finalizer_field(finalizers: &[Value], configurator: &ObjectRef) -> Option<Value> {
+    let own = json!(field_manager::finalizer_of(configurator));
+    (finalizers.contains(&own))
+        .then(|| json!({"f:metadata": {"f:finalizers": {format!("v:{own}"): {}}}}))
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -74,20 +107,6 @@ fn own_fields<'a>(
         })
         .filter_map(|entry| entry.get("fieldsV1").and_then(Value::as_object))
         .collect()
-}
-
-/// Returns whether the object was created without any field. A server records no manager for the updates of such an object.
-fn is_untracked(managed_fields: Option<&Value>, own_manager: &str) -> bool {
-    let entries = managed_fields.and_then(Value::as_array);
-    let mut managers = (entries.into_iter().flatten()).map(|entry| text(entry, "/manager"));
-    managers
-        .all(|name| name == "before-first-apply" || field_manager::belongs_to(own_manager, name))
-}
-
-/// Returns the field set of a Configurator's finalizer.
-fn finalizer_field(configurator: &ObjectRef) -> Value {
-    let item = format!("v:{}", json!(field_manager::finalizer_of(configurator)));
-    json!({"f:metadata": {"f:finalizers": {item: {}}}})
 }
 
 fn is_skipped(level: Level, name: &str) -> bool {
@@ -345,19 +364,19 @@ mod tests {
     }
 
     #[test]
-    fn the_finalizer_does_not_change_an_object_that_was_created_without_fields() {
+    fn a_finalizer_without_a_manager_is_a_change_that_can_be_taken_back() {
         let configurator = ObjectRef::parse("tokens");
-        let digest = |finalizers: &[&str], managed: Value| {
-            let mut object = json!({"metadata": {"name": "web"}});
-            if !finalizers.is_empty() {
-                object["metadata"]["finalizers"] = json!(finalizers);
-            }
-            ContentDigest::of(&object, Some(&managed), &configurator)
+        let digest = |metadata: Value| {
+            ContentDigest::of(&json!({"metadata": metadata}), None, &configurator)
         };
-        let (own, created) = ("configurator.dev/tokens", digest(&[], Value::Null));
-        assert_eq!(digest(&[own], Value::Null), created);
-        let applied = json!([{"manager": "before-first-apply"}]);
-        assert_eq!(digest(&[own], applied), created);
-        assert_ne!(digest(&[own, "example.org/other"], Value::Null), created);
+        let created = digest(json!({"name": "web"}));
+        let held = |finalizers: &[&str]| digest(json!({"name": "web", "finalizers": finalizers}));
+        let own = "configurator.dev/tokens";
+        assert_ne!(held(&[own]), created);
+        assert_eq!(held(&[own]).before_finalizer(), created);
+        assert_ne!(
+            held(&[own, "example.org/other"]).before_finalizer(),
+            created
+        );
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! A *leaf* is a handler node in a machine's phase. An *entry* is one invocation of that handler, including all attempts.
 
+use crate::content::ContentDigest;
 use crate::digest::digest_of;
 use crate::run::{Chain, Run, RunMember};
 use crate::time::Timestamp;
@@ -24,6 +25,17 @@ impl Trigger {
     /// Returns the trigger of `run` for one of its objects. `module` is the digest of the run's module.
     #[must_use]
     pub fn of(run: &Run, member: &RunMember, module: &[u8]) -> Self {
+        Self::with_content(run, member, member.content, module)
+    }
+
+    /// Returns the trigger that `run` would have had before the host added its finalizer to the object.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn before_finalizer(run: &Run, member: &RunMember, module: &[u8]) -> Self {
+        Self::with_content(run, member, member.content.before_finalizer(), module)
+    }
+
+    fn with_content(run: &Run, member: &RunMember, content: ContentDigest, module: &[u8]) -> Self {
         if run.is_leaf() {
             let entry = run.entry_id();
             let number = entry.number.to_string();
@@ -35,7 +47,7 @@ impl Trigger {
             };
         }
         let (chain, content) = match run.chain() {
-            Chain::Phases => ("phases", member.content.bytes()),
+            Chain::Phases => ("phases", content.bytes()),
             Chain::Deletion => ("deletion", [0; 16]),
         };
         let parameters = run.parameters().as_str();

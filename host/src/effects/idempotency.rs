@@ -76,8 +76,8 @@ pub(crate) struct ObjectMemory {
     unwritten: BTreeMap<String, Option<String>>,
     /// The time at which a person last resumed the object's machine.
     resumed_at: Option<Timestamp>,
-    /// The name of a request that a person wants to be sent again. It lapses when a run succeeds.
-    resend: Option<String>,
+    /// The names of the requests that a person wants to be sent again. They lapse when a run succeeds.
+    resend: BTreeSet<String>,
     /// The stored run key that this worker uses.
     run_key: Option<StoredKey>,
 }
@@ -168,16 +168,15 @@ impl Effects {
 
     /// Records that a person wants the request with this name to be sent once more. The name may lack the prefix of `send`.
     pub(crate) fn note_resend(&self, uid: &str, request: &str) {
-        self.remember(uid, |memory| memory.resend = Some(request.to_owned()));
+        self.remember(uid, |memory| memory.resend.insert(request.to_owned()));
     }
 
     /// Returns whether a person has asked for this request, and forgets that.
     fn take_resend(&self, uid: &str, name: &str) -> bool {
-        let is_meant =
-            |wanted: &mut String| wanted == name || name.strip_prefix("send#") == Some(wanted);
-        self.recall(uid, |memory| memory.resend.take_if(is_meant))
-            .flatten()
-            .is_some()
+        let short = name.strip_prefix("send#").unwrap_or(name);
+        self.recall(uid, |memory| {
+            memory.resend.remove(name) | memory.resend.remove(short)
+        }) == Some(true)
     }
 
     fn retried_at(&self, uid: &str) -> Option<Timestamp> {
@@ -248,7 +247,7 @@ impl Effects {
             .collect();
         let mut reads = Vec::with_capacity(unknown.len());
         for member in unknown.into_values() {
-            reads.push(self.read(member, Trigger::of(run, member, module), fences));
+            reads.push(self.read(run, member, module, fences));
         }
         let mut read = stream::iter(reads).buffer_unordered(CONCURRENT_READS);
         let mut all_writes = Vec::new();
@@ -261,10 +260,12 @@ impl Effects {
 
     async fn read(
         &self,
+        run: &Run,
         member: &RunMember,
-        trigger: Trigger,
+        module: &[u8],
         fences: &[Fence],
     ) -> Result<(String, ObjectEffects, Vec<Write>), Fault> {
+        let trigger = Trigger::of(run, member, module);
         let uid = member.uid.clone();
         let prefix = format!("{}{uid}/{}/", self.prefix, trigger.scope);
         self.store.stamp(&prefix, fences).await?;
@@ -281,14 +282,40 @@ impl Effects {
             let text = serde_json::to_string(record).map_err(|error| store_fault(&error))?;
             writes.push(Write::Put(cause_key.clone(), text));
         }
+        let record_at = |key: &String, text: &String| WriteRecord::at(key, text);
+        let is_cause = |trigger: &Trigger, record: &CauseRecord| {
+            trigger.is_same(&record.trigger, record.scheduled_at)
+        };
+        let is_unchanged = (record.as_ref()).is_some_and(|record| is_cause(&trigger, record));
+        let answered = entries.iter().filter(|(key, text)| {
+            !is_unchanged && record_at(key, text).is_some_and(|record| record.has_answer())
+        });
+        let superseded: BTreeSet<String> = answered.map(|(key, _)| key.clone()).collect();
+        if let Some(record) = &mut record
+            && !is_unchanged
+            && is_cause(&Trigger::before_finalizer(run, member, module), record)
+        {
+            // The cause stays. But the run has another id and other random numbers, so only an equal request repeats an earlier one.
+            for (key, text) in &mut entries {
+                if let Some(changed) =
+                    record_at(key, text).and_then(|last| last.without_basis().text())
+                {
+                    writes.push(Write::Put(key.clone(), changed.clone()));
+                    *text = changed;
+                }
+            }
+            record.trigger.clone_from(&trigger.digest);
+            let text = serde_json::to_string(record).map_err(|error| store_fault(&error))?;
+            writes.push(Write::Put(cause_key.clone(), text));
+        }
         if let Some(record) = &record
-            && trigger.is_same(&record.trigger, record.scheduled_at)
+            && is_cause(&trigger, record)
         {
             let effects = ObjectEffects {
                 prefix,
                 cause: record.cause.clone(),
                 entries,
-                superseded: BTreeSet::new(),
+                superseded,
             };
             return Ok((uid, effects, writes));
         }
@@ -304,7 +331,6 @@ impl Effects {
             restored: None,
         };
         let text = serde_json::to_string(&record).map_err(|error| store_fault(&error))?;
-        let record_at = |key: &String, text: &String| WriteRecord::at(key, text);
         let must_stay = |key: &String, text: &String| {
             record_at(key, text).is_some_and(|record| record.must_stay())
         };
@@ -318,9 +344,6 @@ impl Effects {
             false => vec![Write::DeletePrefix(prefix.clone())],
         };
         writes.push(Write::Put(cause_key, text));
-        let answered = (entries.iter())
-            .filter(|(key, text)| record_at(key, text).is_some_and(|record| record.has_answer()));
-        let superseded = answered.map(|(key, _)| key.clone()).collect();
         // This run still warns about the other unknown outcomes.
         entries.retain(|key, text| record_at(key, text).is_some_and(|record| record.is_open()));
         let effects = ObjectEffects {
@@ -402,7 +425,7 @@ impl Effects {
                 memory.unwritten.is_empty()
                     && memory.run_key.is_none()
                     && memory.resumed_at.is_none()
-                    && memory.resend.is_none()
+                    && memory.resend.is_empty()
             });
             result
         })

@@ -381,8 +381,6 @@ impl Worker {
         };
         let key = object.key();
         let is_lost = self.follow_finalizer(&object, false);
-        let had_lost_finalizer = self.has_lost_finalizer(&key);
-        let may_lose_finalizer = self.uid_of(&key).is_some() && !object.is_deleting();
         let actions = self.observe(object, appeared_at);
         self.execute(actions);
         self.check_failed_cleanup(&key);
@@ -390,14 +388,6 @@ impl Worker {
             self.on_members(key.clone());
         }
         self.restore_own_fields(&key);
-        // No manager owns the finalizer of an object that was created without fields.
-        if may_lose_finalizer
-            && !had_lost_finalizer
-            && self.has_lost_finalizer(&key)
-            && !self.queue.is_running(&key)
-        {
-            self.repair_drift(&key);
-        }
         if self.listing.is_complete() {
             self.deliver(&key);
         }
@@ -503,12 +493,15 @@ impl Worker {
                 context.clock.sleep(wait).await;
             }
             let read = async {
-                if let Some(detector) = &context.restores
-                    && restore::is_sealed(&configurator)
-                    && is_first
-                {
-                    context.origins.load().await?;
-                    context.origins.refresh_key(&detector.key).await?;
+                if let Some(detector) = context.restores.as_ref().filter(|_| is_first) {
+                    let is_sealed = restore::is_sealed(&configurator);
+                    // The ledger reports deleted objects, whose origins nothing else would read.
+                    if is_sealed || context.ledger.is_some() {
+                        context.origins.load().await?;
+                    }
+                    if is_sealed {
+                        context.origins.refresh_key(&detector.key).await?;
+                    }
                 }
                 if let Some(detector) = &context.restores {
                     detector.search_unclaimed().await?;

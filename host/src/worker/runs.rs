@@ -172,21 +172,12 @@ impl Worker {
                 .watch
                 .starts_run(WatchEvent::Modified)
         {
-            self.repair_drift(key);
+            self.queue.note_cause(key, RunCause::Drift);
+            self.on_related(Ok([configurator_core::related::AffectedObjects::Object(
+                key.clone(),
+            )]
+            .into()));
         }
-    }
-
-    /// Runs an object again, because another client has removed something that the host wrote to it.
-    pub(super) fn repair_drift(&mut self, key: &ObjectRef) {
-        self.queue.note_cause(key, RunCause::Drift);
-        let affected = configurator_core::related::AffectedObjects::Object(key.clone());
-        self.on_related(Ok([affected].into()));
-    }
-
-    /// Returns whether another client has removed the finalizer of an object.
-    pub(super) fn has_lost_finalizer(&self, key: &ObjectRef) -> bool {
-        let known = self.parts.context.finalizer.as_ref().zip(self.uid_of(key));
-        known.is_some_and(|(finalizer, uid)| finalizer.is_lost(uid))
     }
 
     /// Runs the objects again whose dependencies have changed.

@@ -456,3 +456,64 @@ fn a_scenario_warns_once_about_each_object_that_a_workload_lacks() -> Result<()>
     }
     Ok(())
 }
+
+const TOKENS: &str = r#"
+apiVersion: configurator.dev/v1alpha1
+kind: ClusterConfigurator
+metadata: {name: a}
+spec:
+  watch: {apiVersion: v1, kind: ServiceAccount, fieldSelector: metadata.name=web}
+  manages: [{apiVersion: v1, kind: Secret, namespaces: [default]}]
+  endpoints: [{name: tokens, url: "https://api.example.com/tokens"}]
+  capabilities: {http: [{hosts: [api.example.com], methods: [POST]}]}
+  module:
+    python: |
+      import secrets
+      from configurator_sdk.cluster import desired, entry, http, kubernetes, reconciler
+
+      @reconciler
+      def reconcile(account, cluster):
+          if stored := cluster.get(kubernetes.SECRET, "default", "token"):
+              token = stored.decoded("token")
+          else:
+              token = cluster.send("create", http.post("endpoint://tokens", body=BODY)).response.json()["token"]
+          secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "token"}, "stringData": {"token": token}}
+          return desired(token=entry(secret, on_existing="create-only"))
+"#;
+
+/// The server answers once with `first`, and then with `second`. The first write of the Secret fails.
+const ONE_FAILED_WRITE: &str = r#"
+configurator: ../configurator.yaml
+objects: [{apiVersion: v1, kind: ServiceAccount, metadata: {name: web}}]
+http:
+  - {url: "endpoint://tokens", status: 201, body: '{"token": "first"}', times: 1}
+  SECOND
+faults: [{request: Secret default/token, kind: ApiServerUnavailable, times: 1}]
+steps: [{wait: 2m}]
+expect:
+  events: [EVENTS]
+  objects: [{apiVersion: v1, kind: Secret, metadata: {namespace: default, name: token}, data: {token: TOKEN}}]
+"#;
+
+/// A server records no manager for an object that was created with only a name, so the host's finalizer looks like another client's change.
+#[test]
+fn the_finalizer_of_an_object_with_only_a_name_keeps_the_answer_to_an_equal_request() -> Result<()>
+{
+    let second = r#"- {url: "endpoint://tokens", status: 201, body: '{"token": "second"}'}"#;
+    for (body, second, token, events) in [
+        ("'web'", "", "Zmlyc3Q=", ""),
+        ("secrets.token_hex()", second, "c2Vjb25k", "OutcomeUnknown"),
+    ] {
+        let operator = Operator::python(MANAGES, GREETS)?;
+        fs::write(
+            operator.0.path().join("configurator.yaml"),
+            TOKENS.replace("BODY", body),
+        )?;
+        let scenario = ONE_FAILED_WRITE
+            .replace("SECOND", second)
+            .replace("TOKEN", token)
+            .replace("EVENTS", events);
+        assert_prints(operator.simulate(&scenario)?, true, &["1 passed"]);
+    }
+    Ok(())
+}

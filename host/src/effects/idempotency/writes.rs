@@ -88,6 +88,12 @@ impl WriteRecord {
         self.is_open() && (self.is_guarded || !self.is_reported)
     }
 
+    /// Returns the record without its basis, so that a request with other bytes counts as a new one.
+    pub(super) fn without_basis(mut self) -> Self {
+        self.last.intention.basis.clear();
+        self
+    }
+
     pub(super) fn text(&self) -> Option<String> {
         serde_json::to_string(self).ok()
     }
@@ -370,7 +376,7 @@ impl Effects {
     ) -> Vec<(&'r RunMember, OpenWrite)> {
         let mut overtaken = Vec::new();
         for member in run.members() {
-            self.recall(&member.uid, |memory| memory.resend = None);
+            self.recall(&member.uid, |memory| memory.resend.clear());
         }
         if !effect::may_write(&run.configurator().capabilities)
             && !self.has_records.load(Ordering::Relaxed)

@@ -8,11 +8,6 @@ use super::fixture::{Fixture, for_each_release};
 #[test]
 fn scenarios_match_their_golden_files() -> Result<()> {
     let fixture = Fixture::unpack(&["embedded", "sources"])?.without_wrong_result()?;
-    // This golden file has a second run, for which the release took its own finalizer as a change of the object.
-    let accept = fixture.program("simulate").args(
-        "checkout/tests/scenarios/a-set-waits-for-simulated-workloads.yaml --update --modules modules --modules",
-    );
-    accept.arg(guests::folder()?).succeeds()?;
     // The frozen module comes first. Today's modules provide the simulated workloads.
     let simulate = fixture
         .program("simulate")
