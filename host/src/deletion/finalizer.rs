@@ -41,8 +41,8 @@
 //! # Caveats
 //!
 //! - A cleanup may run more than once, because the host can stop between the cleanup and the release.
-//! - Placing succeeds without a write if the object is gone or is being deleted, because Kubernetes then accepts no new finalizer. If a
-//!   deletion overtakes an object's first run, no finalizer protects the effects of that run.
+//! - Kubernetes accepts no new finalizer on an object that is being deleted. Placing then succeeds without a write, and a run that needs a
+//!   cleanup stops before its first effect.
 //! - `release_all` removes the finalizer without any cleanup.
 //! - For a Namespace that owns a set, the host tracks the same states, but writes nothing.
 
@@ -92,6 +92,18 @@ struct ChangeOutcome {
     version: Option<u64>,
     /// True if this call changed the object.
     is_changed: bool,
+    /// True if the object has the finalizer afterwards, or needs none.
+    is_held: bool,
+}
+
+/// The result of placing the finalizer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Placement {
+    Added,
+    /// The object already has the finalizer, or is a Namespace.
+    Unchanged,
+    /// The object is gone, or is being deleted without the finalizer.
+    TooLate,
 }
 
 /// The last observed metadata of an object.
@@ -223,7 +235,7 @@ impl Finalizer {
         uid: &str,
         object: &Document,
     ) -> Result<bool, Fault> {
-        self.place_with(key, uid, object, None).await
+        Ok(self.place_with(key, uid, object, None).await? == Placement::Added)
     }
 
     /// Works like [`place`](Self::place). If it adds the finalizer, it also writes this identity mark.
@@ -233,14 +245,14 @@ impl Finalizer {
         uid: &str,
         object: &Document,
         mark: Option<&str>,
-    ) -> Result<bool, Fault> {
+    ) -> Result<Placement, Fault> {
         // Mark the object as placed first, so that a release in progress sees the mark.
         let was_placed = self.states.update(uid, |state| {
             state.is_releasing = false;
             std::mem::replace(&mut state.is_placed, true)
         });
         if was_placed == Some(true) {
-            return Ok(false);
+            return Ok(Placement::Unchanged);
         }
         let added = self.add(key, uid, object.read().ok(), mark).await;
         self.states.update(uid, |state| match added {
@@ -250,21 +262,31 @@ impl Finalizer {
         added
     }
 
-    /// Adds the finalizer, and returns whether this call changed the object.
+    /// Makes the next call of [`place`](Self::place) ask the API again.
+    pub(crate) fn forget_placement(&self, uid: &str) {
+        self.states.update(uid, |state| state.is_placed = false);
+    }
+
     async fn add(
         &self,
         key: &ObjectRef,
         uid: &str,
         observed: Option<ObservedObject>,
         mark: Option<&str>,
-    ) -> Result<bool, Fault> {
+    ) -> Result<Placement, Fault> {
         let changed = self.change(key, uid, observed, mark, |metadata| {
             let mut finalizers = metadata.finalizers.clone().unwrap_or_default();
             let is_present = finalizers.contains(&self.name);
             finalizers.push(self.name.clone());
             (!is_present && metadata.deletion_timestamp.is_none()).then_some(finalizers)
         });
-        Ok(changed.await?.is_changed)
+        Ok(match changed.await? {
+            ChangeOutcome { is_held: false, .. } => Placement::TooLate,
+            ChangeOutcome {
+                is_changed: true, ..
+            } => Placement::Added,
+            ChangeOutcome { .. } => Placement::Unchanged,
+        })
     }
 
     /// Removes the finalizer, so that the object can be deleted. Keeps the finalizer if the host placed it again after
@@ -366,7 +388,10 @@ impl Finalizer {
         desired: impl Fn(&ObjectMeta) -> Option<Vec<String>>,
     ) -> Result<ChangeOutcome, Fault> {
         if self.resource.group.is_empty() && self.resource.kind == "Namespace" {
-            return Ok(ChangeOutcome::default());
+            return Ok(ChangeOutcome {
+                is_held: true,
+                ..ChangeOutcome::default()
+            });
         }
         let api = objects::api_for(self.client.clone(), &self.resource, &key.namespace);
         let mut last_conflict = None;
@@ -388,6 +413,7 @@ impl Finalizer {
                 return Ok(ChangeOutcome {
                     version: version_of(&metadata),
                     is_changed: false,
+                    is_held: (metadata.finalizers.iter().flatten()).any(|name| *name == self.name),
                 });
             };
             let current = metadata
@@ -430,6 +456,7 @@ impl Finalizer {
                     return Ok(ChangeOutcome {
                         version: version_of(&changed.metadata),
                         is_changed: true,
+                        is_held: finalizers.contains(&self.name),
                     });
                 }
                 Ok(None) => {

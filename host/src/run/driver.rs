@@ -14,7 +14,8 @@ mod secrets;
 use std::pin::pin;
 use std::sync::Arc;
 
-use configurator_core::fault::Fault;
+use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::handler::WatchEvent;
 use configurator_core::plan::{Failure, Plan, PlannedAction, PlannedStep};
 use configurator_core::request::ObjectRef;
 use configurator_core::result::RequestResult;
@@ -33,6 +34,7 @@ use super::interruption::Interruption;
 use super::sending::Sending;
 use super::slots::SlotUser;
 use super::steps::{Next, Performer, no_sets_failure, read_members, run_steps};
+use crate::deletion::finalizer::Placement;
 use crate::effects::endpoints::pacing::Admission;
 use crate::effects::idempotency::RunEffects;
 use crate::effects::open_call::OpenCall;
@@ -333,10 +335,20 @@ impl Driver {
                 true => member.object.clone(),
                 false => configurator_core::document::Document::null(),
             };
-            is_new |= self
+            let placement = self
                 .context
                 .place_marked(finalizer, member, &observed)
                 .await?;
+            if placement == Placement::TooLate
+                && self.run.configurator().deletion.is_handled()
+                && self.run.chain() == Chain::Phases
+                && member.event != WatchEvent::Deleted
+            {
+                finalizer.forget_placement(&member.uid);
+                let message = format!("{} was deleted before it got the finalizer", member.key);
+                return Err(Fault::new(FaultKind::ResourceConflict, message));
+            }
+            is_new |= placement == Placement::Added;
         }
         Ok(is_new)
     }

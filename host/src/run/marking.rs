@@ -9,7 +9,7 @@ use configurator_core::run::RunMember;
 use super::driver::RunContext;
 use crate::cluster::faults::{fault_of, is_uid_mismatch};
 use crate::cluster::race::Race;
-use crate::deletion::finalizer::Finalizer;
+use crate::deletion::finalizer::{Finalizer, Placement};
 use crate::objects;
 use crate::records::identity::Marks;
 use crate::shards::Permit;
@@ -60,18 +60,18 @@ impl RunContext {
         Ok(())
     }
 
-    /// Places the finalizer, and returns whether the object lacked it. The same request writes the mark, if it can.
+    /// Places the finalizer. The same request writes the mark, if it can.
     pub(super) async fn place_marked(
         &self,
         finalizer: &Finalizer,
         RunMember { key, uid, .. }: &RunMember,
         observed: &Document,
-    ) -> Result<bool, Fault> {
+    ) -> Result<Placement, Fault> {
         if let Some(restores) = &self.restores
             && let Ok(Some(text)) = self.due_mark(&restores.marks, key, uid).await
         {
             let placed = finalizer.place_with(key, uid, observed, Some(&text)).await;
-            if placed == Ok(true) {
+            if placed == Ok(Placement::Added) {
                 self.record_mark(uid, &text);
             }
             // An admission policy may allow the finalizer, and forbid the annotation.
@@ -82,7 +82,7 @@ impl RunContext {
                 return placed;
             }
         }
-        finalizer.place(key, uid, observed).await
+        finalizer.place_with(key, uid, observed, None).await
     }
 
     /// Returns whether the object has the annotation, and its next [mark](Self::mark) replaces the value.

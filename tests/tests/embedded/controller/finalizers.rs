@@ -14,6 +14,7 @@ use configurator_tests::world::{StoreLocation, World};
 use expect_test::expect;
 use http::header::CONTENT_TYPE;
 use http::{Method, Request};
+use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{
     Api, ApiResource, DeleteParams, DynamicObject, GroupVersionKind, Patch, PatchParams, PostParams,
 };
@@ -50,6 +51,38 @@ async fn a_deleted_configurator_releases_its_objects() -> Result<()> {
         "no finalizer delays the deletion"
     );
     world.stop().await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_run_that_a_deletion_overtakes_has_no_effect() -> Result<()> {
+    for others in [json!([]), json!(["example.com/other"])] {
+        let is_due = Arc::new(AtomicBool::new(true));
+        let should_delete = is_due.clone();
+        let (world, _) = start_with_finalizer(move |request, client| {
+            let deletes = request.method() == Method::PATCH
+                && request.uri().path().ends_with("/configmaps/web")
+                && request.headers()[CONTENT_TYPE] != "application/apply-patch+yaml"
+                && should_delete.swap(false, Ordering::Relaxed);
+            let patch = Patch::Merge(json!({"metadata": {"finalizers": others}}));
+            async move {
+                if deletes {
+                    let maps: Api<ConfigMap> = Api::default_namespaced(client);
+                    maps.patch("web", &PatchParams::default(), &patch).await?;
+                    maps.delete("web", &DeleteParams::default()).await?;
+                }
+                Ok(())
+            }
+        })
+        .await?;
+        assert!(!is_due.load(Ordering::Relaxed), "no run has started");
+        let keys = world.keys().await?;
+        assert!(
+            !keys.iter().any(|(key, _)| key.contains("made")),
+            "{keys:?}"
+        );
+        world.stop().await?;
+    }
+    Ok(())
 }
 
 /// Starts a host whose Configurator places a finalizer on the object `web`. `intercept` sees each request first, and can make it fail.
