@@ -12,6 +12,7 @@ use configurator_core::request::{ExecRequest, Operation, Request, SinkName};
 use configurator_core::result::{RequestResult, ResultEntry};
 use configurator_core::run::Run;
 use memchr::memmem::Finder;
+use oauth2::url::form_urlencoded;
 use serde_json::{Value, json};
 
 use super::echoes::repeated_lines;
@@ -305,8 +306,7 @@ impl Redactor {
                     }
                 }
                 Source::Login(body) => {
-                    let body = str::from_utf8(body).unwrap_or_default();
-                    collect_response(trimmed(body), &mut found);
+                    collect_response(trimmed(&String::from_utf8_lossy(body)), &mut found);
                 }
             }
         }
@@ -347,12 +347,16 @@ pub(crate) fn limit_notes(known: &mut Vec<Document>) {
 
 /// Collects the credentials in a response, which is JSON or a form.
 fn collect_response(body: &str, found: &mut Found) {
-    let form = || {
-        let fields = body.split('&').filter_map(|field| field.split_once('='));
-        Value::from_iter(fields.filter(|(name, _)| !name.contains(char::is_whitespace)))
-    };
-    let body = serde_json::from_str(body).unwrap_or_else(|_| form());
-    collect_fields("", &body, found);
+    if let Ok(json) = serde_json::from_str(body) {
+        return collect_fields("", &json, found);
+    }
+    let fields = body.split('&').filter_map(|field| field.split_once('='));
+    let fields = fields.map(|(name, value)| (name.into(), value.into()));
+    for (name, value) in form_urlencoded::parse(body.as_bytes()).chain(fields) {
+        if !name.contains(char::is_whitespace) {
+            collect_fields(&name, &value.into(), found);
+        }
+    }
 }
 
 /// Collects the credentials at or below a field. The name of a credential also covers its `value`, and the items of a list.

@@ -388,6 +388,8 @@ fn a_response_hands_out_credentials_at_any_depth_and_in_any_spelling() {
         (r#"{"result": "{\"password\": \"x7Kq92mZ\"}"}"#, true),
         ("\u{feff}{\"token\": \"x7Kq92mZ\"}", true),
         ("scope=a&access_token=x7Kq92mZ\n", true),
+        ("access_token=x7%4Bq92mZ", true),
+        (r#"{"name": "René", "token": "x7Kq92mZ"}"#, true),
         (r#"{"key": "x7Kq92mZ", "token": ""}"#, false),
         (r#"{"page": {"nextPageToken": "x7Kq92mZ"}}"#, false),
         (r#"{"token": {"id": "x7Kq92mZ"}}"#, false),
@@ -396,7 +398,8 @@ fn a_response_hands_out_credentials_at_any_depth_and_in_any_spelling() {
             http_response: Some(HttpResponse {
                 status: 200,
                 headers: Vec::new(),
-                body: body.into(),
+                // The server writes the name in Latin-1.
+                body: (body.split('é').map(str::as_bytes).collect::<Vec<_>>()).join(&0xe9),
             }),
             sink: SinkName::Http,
             query_objects: Vec::new(),
