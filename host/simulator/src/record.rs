@@ -177,11 +177,17 @@ impl RunObserver for Recorder {
                 result: result.clone(),
             });
         } else {
-            self.effects.lock().after_call(run, call, result);
+            if !run.is_inquiry() {
+                self.effects.lock().after_call(run, call, result);
+            }
             if let Ok(output) = result {
                 self.uses.lock().record(run, output);
                 self.unfollowed.lock().extend(run.unfollowed_read(output));
             }
+        }
+        // The output of an inquiry has no effect, so a golden file omits it.
+        if run.is_inquiry() {
+            return;
         }
         let context = &call.input.context;
         let mut view = Map::new();
@@ -259,7 +265,7 @@ impl RunObserver for Recorder {
     }
 
     fn after_requests(&self, run: &Run, _: &str, plan: &Plan, results: &[RequestResult]) {
-        if self.calls.is_none() {
+        if self.calls.is_none() && !run.is_inquiry() {
             self.effects.lock().after_requests(run, plan, results);
         }
     }
