@@ -4,7 +4,7 @@ use configurator_core::desired::{Content, DesiredEntry};
 use configurator_core::graph::entry::OnExisting;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{Presence, PresentMember};
-use configurator_core::graph::plan::{EntryState, Plan};
+use configurator_core::graph::plan::{EntryState, Plan, fulfils};
 use configurator_core::request::Readiness;
 use serde::{Deserialize, Serialize};
 
@@ -50,7 +50,7 @@ impl LiveSet {
             else {
                 continue;
             };
-            let is_written = matches!(&known.observation.found, Presence::Present(present) if !self.needs_write(key, present));
+            let is_written = matches!(&known.observation.found, Presence::Present(present) if !self.falls_short(key, present));
             let expression = match &entry.ready_when {
                 Some(Readiness::Expression(source)) => Some(source),
                 _ => None,
@@ -129,13 +129,12 @@ impl LiveSet {
         }
     }
 
-    /// Returns whether a member differs from an entry that the host keeps applied.
-    pub(super) fn needs_write(&self, key: &MemberKey, present: &PresentMember) -> bool {
-        let Some(desired) = &self.desired else {
-            return present.differs;
-        };
-        let entry = desired.entry_of(key);
-        present.differs
-            && entry.is_some_and(|(entry, _)| entry.on_existing != OnExisting::CreateOnly)
+    /// Returns whether an object is not what its entry asks for, because it differs or does not belong to the set.
+    pub(super) fn falls_short(&self, key: &MemberKey, present: &PresentMember) -> bool {
+        let entry = (self.desired.as_ref()).and_then(|desired| desired.entry_of(key));
+        // An unknown entry may be content with any object that no other set has.
+        let on_existing = entry.map_or(OnExisting::CreateOnly, |(entry, _)| entry.on_existing);
+        let member = (self.members.get(key)).and_then(|known| known.member.as_ref());
+        self.desired.is_none() && present.differs || !fulfils((key, on_existing), member, present)
     }
 }

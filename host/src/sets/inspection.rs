@@ -264,7 +264,7 @@ fn finding<'a>(set: &'a LiveSet, key: &MemberKey, member: &Member) -> Option<Fin
         }
         Presence::Present(present) if !present.is_terminating => {
             let is_replaced = member.uid.as_ref().is_some_and(|uid| *uid != present.uid);
-            if is_replaced && !has_entries || set.needs_write(key, present) {
+            if is_replaced && !has_entries || set.falls_short(key, present) {
                 Finding::Changed
             } else if has_entries || receipt.expects.is_some() {
                 Finding::Checked(&present.health)

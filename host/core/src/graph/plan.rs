@@ -517,6 +517,24 @@ pub fn accepts(
     }
 }
 
+/// Returns whether an object needs nothing more from its entry, so that only its health decides whether the entry is ready.
+#[doc(hidden)]
+#[must_use]
+pub fn fulfils(
+    (key, on_existing): (&MemberKey, OnExisting),
+    member: Option<&Member>,
+    present: &PresentMember,
+) -> bool {
+    match ownership_of(key, member, (&present.uid, &present.owner)) {
+        Ownership::Foreign(_) => false,
+        _ if on_existing == OnExisting::CreateOnly => true,
+        Ownership::Ours { is_labeled } => {
+            is_labeled && !present.differs && !present.is_marked_for_pruning
+        }
+        Ownership::Unowned => false,
+    }
+}
+
 /// Adds the actions that update the inventory to match an entry and its observation.
 fn update_inventory(
     graph: &Graph,
@@ -592,25 +610,23 @@ fn step(
             entry.key
         ));
     }
+    if fulfils((&entry.key, on_existing), member, present) {
+        return health(entry, present, input.now, wake);
+    }
     let is_labeled = match ownership(entry, member, present) {
         Ownership::Foreign(reason) => return Step::Failed(reason),
         Ownership::Ours { is_labeled } => is_labeled,
         Ownership::Unowned => match (on_existing, member) {
-            (OnExisting::CreateOnly, _) => return health(entry, present, input.now, wake),
             (OnExisting::Refuse, _) => {
                 return Step::Failed(format!(
                     "{} exists and belongs to no set; delete it, or set `on-existing` to `adopt`",
                     entry.key
                 ));
             }
-            (OnExisting::Adopt, None) => return Step::Record,
-            (OnExisting::Adopt, Some(_)) => false,
+            (_, None) => return Step::Record,
+            (_, Some(_)) => false,
         },
     };
-    let is_current = is_labeled && !present.differs && !present.is_marked_for_pruning;
-    if is_current || on_existing == OnExisting::CreateOnly {
-        return health(entry, present, input.now, wake);
-    }
     step_after_rejection(entry, observation, is_labeled, input, wake).unwrap_or_else(|| {
         Step::Write {
             uid: Some(present.uid.clone()),

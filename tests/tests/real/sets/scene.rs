@@ -370,20 +370,17 @@ impl Scene {
         description: &str,
         predicate: impl Fn(&ObjectSetStatus) -> bool,
     ) -> Result<ObjectSetStatus> {
+        let found = std::sync::OnceLock::new();
         let waiting = self.world.until(description, || async {
-            let set = self.object_set(owner).await?;
-            Ok(set
-                .and_then(|set| set.status)
-                .is_some_and(|status| predicate(&status)))
+            let status = self.object_set(owner).await?.and_then(|set| set.status);
+            Ok(status.is_some_and(|status| predicate(&status) && found.set(status).is_ok()))
         });
         if let Err(error) = waiting.await {
             let set = self.object_set(owner).await?.map(|set| set.status);
             let host = self.world.report();
             return Err(error.context(format!("the set is {set:?}, the host reports {host:?}")));
         }
-        let set = self.object_set(owner).await?;
-        set.and_then(|set| set.status)
-            .context("the set has no status")
+        found.into_inner().context("the set has no status")
     }
 
     /// Waits until an owner's set is in this state, and returns its status.

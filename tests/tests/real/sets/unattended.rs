@@ -1,5 +1,6 @@
 //! The status of a set follows its members while no handler returns the set.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::Result;
@@ -9,6 +10,7 @@ use serde_json::{Value, json};
 
 use crate::sets::machines::{convert_to_machine, declare_creating_machine, until_phase};
 use crate::sets::scene::{CONFIG_MAP, Scene, entry, entry_after, on_both};
+use crate::sets::stores::{key, secret};
 
 /// Returns the entry `a`, which is ready while its text is `ready`.
 fn gate(text: &str) -> Value {
@@ -252,5 +254,60 @@ async fn a_chain_that_returns_no_set_is_ready_only_with_the_earlier_one() -> Res
         write(&scene, "a", text).await?;
         until_ready(&scene, ready).await?;
     }
+    Ok(())
+}
+
+/// The object already has the content of the entry, so only its owner speaks against it.
+#[tokio::test(start_paused = true)]
+async fn a_refused_member_stays_failed_between_the_attempts() -> Result<()> {
+    let mut scene = Scene::embedded("refused").await?;
+    scene.with_stores().await?;
+    let members = |prefix: &str| {
+        let name = |kind| format!("{prefix}-{kind}");
+        [
+            entry(&name("map"), "1"),
+            key(&scene, &name("key"), "1"),
+            secret(&scene, &name("secret")),
+        ]
+    };
+    let (held, mut left) = (members("held"), members("left"));
+    for member in &mut left {
+        member["onDelete"] = json!("retain");
+    }
+    for (owner, entries) in [("holder", &held), ("former", &left)] {
+        scene.owner(owner, json!(entries)).await?;
+        scene.until_state(owner, "Ready").await?;
+    }
+    scene.delete_owner("former").await?;
+    scene.until_gone("former").await?;
+
+    let claims =
+        [None, Some("adopt"), Some("createOnly")].map(|policy| held.clone().map(|it| (it, policy)));
+    let claims = (claims.into_iter().flatten()).chain(left.map(|it| (it, None)));
+    let mut owners = Vec::new();
+    for (index, (mut member, policy)) in claims.enumerate() {
+        member["onExisting"] = json!(policy);
+        let owner = format!("rival-{index}");
+        scene.owner(&owner, json!([member])).await?;
+        scene.until_state(&owner, "Failed").await?;
+        owners.push((owner, member));
+    }
+    let mut wrong = BTreeSet::new();
+    for _ in 0..2 {
+        for _ in 0..40 {
+            tokio::time::sleep(Duration::from_millis(70)).await;
+            for (owner, member) in &owners {
+                let status = scene.object_set(owner).await?.unwrap().status.unwrap();
+                if status.state != "Failed" {
+                    wrong.insert(format!("{member} is {}", status.state));
+                }
+            }
+        }
+        for (owner, _) in &owners {
+            scene.owner(owner, json!("not a list")).await?;
+        }
+        scene = scene.restart().await?;
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
     Ok(())
 }
