@@ -38,7 +38,7 @@ use super::kinds::ServedKind;
 use super::snapshot::{MemberSnapshot, ReadSource, content_hash, is_known};
 use super::status::RevisionNumbers;
 use super::surroundings::Surroundings;
-use super::transient::is_gate;
+use super::transient::{is_gate, is_over};
 use super::waits::Wait;
 use crate::effects::readiness::ReadyWhen;
 use crate::objects::text;
@@ -386,7 +386,10 @@ impl LiveSet {
         let member_owner = self.id.owner_for(object, &self.stored.owner.uid);
         let is_unowned = member_owner == MemberOwner::Unowned;
         let seal_key = self.desired.as_ref().map(|desired| &desired.key);
-        let is_released = is_unowned && self.has_released(key, object, seal_key);
+        // An undo drops every step. Taking back one that is over would write it again.
+        let stays_dropped = desired.is_some_and(|(entry, _)| is_over(entry))
+            && !is_unmarked((self.members.get(key)).and_then(|known| known.member.as_ref()));
+        let is_released = is_unowned && !stays_dropped && self.has_released(key, object, seal_key);
         let has_finished =
             (super::jobs::is_job(key) && self.desired.is_some() && desired.is_none())
                 .then(|| !matches!(health::health(object, false), Health::Waiting(_)));

@@ -27,6 +27,11 @@ pub(super) fn is_gate(entry: &DesiredEntry) -> bool {
     is_transient(&entry.name) && entry.ready_when.is_none()
 }
 
+/// Returns whether an entry is a step that has ended, so that the host neither creates nor writes its member.
+pub(super) fn is_over(entry: &DesiredEntry) -> bool {
+    is_transient(&entry.name) && entry.on_existing == OnExisting::CreateOnly
+}
+
 /// Describes the hook of a chart that starts when the other members are ready.
 pub(super) fn held_back_hook(set: &LiveSet) -> Option<String> {
     let checked = &set.desired.as_ref()?.checked;
@@ -167,7 +172,7 @@ impl LiveSet {
             .filter(|(entry, _)| is_transient(&entry.name))
         {
             let known = self.members.get_mut(&node.key);
-            let is_over = entry.on_existing == OnExisting::CreateOnly;
+            let is_over = is_over(entry);
             known.is_done = is_over && entry.failed_when.is_none();
             if is_over && !known.is_done && known.observation.found == Presence::Absent {
                 known.observation.rejection = Some(Rejection {

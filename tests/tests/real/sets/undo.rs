@@ -111,6 +111,33 @@ on_both!(
     check_transient_entries
 );
 
+/// A revision has no transient entries, so an undo releases a retained one.
+#[tokio::test(start_paused = true)]
+async fn a_step_that_is_over_is_not_written_after_an_undo() -> Result<()> {
+    let scene = Scene::embedded("over").await?;
+    scene.configure(keep_history).await?;
+    let step = json!({"name": "transient#s", "readyWhen": "exists", "onDelete": "retain"});
+    let over = merged(step.clone(), json!({"onExisting": "createOnly"}));
+    for (revision, step) in [(1, step), (2, over)] {
+        let text = revision.to_string();
+        let entries = json!([entry("a", &text), merged(entry("s", &text), step)]);
+        scene.owner("web", entries).await?;
+        scene.until_revision(revision, "Ready", false).await?;
+    }
+    scene.world.settled(&[&scene.name]).await?;
+    scene.world.previewer.undo(scene.undo_request(None)).await?;
+    scene.until_text_of_a("1").await?;
+    scene.annotate("web", marks::UNDO, None).await?;
+    scene.until_text_of_a("2").await?;
+    let request = scene.request(Subject::All);
+    let plan = scene.render(&scene.world.previewer.plan(request).await?);
+    assert!(!plan.contains("transient#s"), "{plan}");
+    let scene = scene.restart().await?;
+    scene.world.settled(&[&scene.name]).await?;
+    assert_eq!(scene.config_map("s").await?.unwrap()["data"]["text"], "1");
+    scene.until_state("web", "Ready").await.map(drop)
+}
+
 async fn check_undo_persists(scene: Scene) -> Result<()> {
     scene
         .configure(|object| {
