@@ -6,7 +6,7 @@ mod rustdoc;
 mod signatures;
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, Result};
@@ -111,6 +111,12 @@ pub fn released_programs() -> Result<()> {
         )?;
     }
     remove_builds()
+}
+
+/// Returns the program of the last release, which [`released_programs`] builds.
+pub fn last_released_program() -> Result<PathBuf> {
+    let [.., last] = &RELEASES;
+    Ok(cache::dir()?.join(format!("released-{}/configurator", last.commit)))
 }
 
 /// Calls `build` with a cargo command in the sources of the release, and with its target folder. With `--release`, the

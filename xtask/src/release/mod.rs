@@ -20,7 +20,7 @@ use anyhow::{Result, ensure};
 
 use self::staging::Staging;
 use crate::prerequisites::{self, CURL, GO, NODE, PYTHON, SHELLCHECK, SKOPEO, UMOCI};
-use crate::{cache, languages, packages};
+use crate::{cache, compat, languages, packages};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 const IS_LINUX: bool = cfg!(target_os = "linux");
@@ -54,10 +54,23 @@ pub fn rehearse_archive() -> Result<()> {
 
 /// Builds the image of a rehearsal, for a cluster with real Pods. Returns its archive.
 pub fn debug_image() -> Result<PathBuf> {
-    let _lock = cache::lock("debug-image")?;
-    let staging = Staging::named("debug-image", None, true)?;
-    let program = program::strip(&staging, &cache::target()?.join("debug/configurator"))?;
-    let archive = image::assemble(&staging, &program, &modules::build(&program, true)?)?;
+    test_image("debug-image", |staging| {
+        let program = program::strip(staging, &cache::target()?.join("debug/configurator"))?;
+        image::assemble(staging, &program, &modules::build(&program, true)?)
+    })
+}
+
+/// Builds an image with the program of the last release, and without built-in modules. Returns its archive.
+pub fn released_image() -> Result<PathBuf> {
+    test_image("released-image", |staging| {
+        image::assemble(staging, &compat::last_released_program()?, &[])
+    })
+}
+
+fn test_image(name: &str, assemble: impl FnOnce(&Staging) -> Result<PathBuf>) -> Result<PathBuf> {
+    let _lock = cache::lock(name)?;
+    let staging = Staging::named(name, None, true)?;
+    let archive = assemble(&staging)?;
     // The tests of another task may load the image at any time, so replace it in one step.
     let image = staging.output.with_extension("oci.tar");
     std::fs::rename(archive, &image)?;

@@ -108,6 +108,10 @@ pub fn prepare(
     if needs.contains(&Need::Node) {
         variables.extend(stages.run("node", install_node)?);
     }
+    if needs.contains(&Need::Node) && needs.contains(&Need::Release) {
+        let image = stages.run("released image", release::released_image)?;
+        variables.push(("TEST_RELEASED_IMAGE".into(), image.display().to_string()));
+    }
     if !needs.contains(&Need::Servers) && !needs.contains(&Need::Upstream) {
         return Ok(None);
     }

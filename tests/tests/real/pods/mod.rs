@@ -7,6 +7,7 @@ mod containers;
 mod node;
 mod postgres;
 mod prunes;
+mod releases;
 mod tutorials;
 mod twins;
 mod upgrades;
