@@ -3,6 +3,7 @@
 package generated_test
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -37,14 +38,24 @@ func TestPublicChartsKeepTheirValues(t *testing.T) {
 			redactions := strings.Count(redactor.Notes(r.notes), "[redacted]")
 			r.changes("upgrade", one, r.upgrade(c, nil))
 			t.Logf("renders: %d to install, %d to upgrade; %d redactions", installation, r.renders, redactions)
-			one = r.apply(plain)
-			r.changes("adoption", one, r.adopt(c, nil, true))
-			r.changes("upgrade after adoption", one, r.upgrade(c, nil))
+			one = r.withoutChecksumsOfHooks(r.apply(plain))
+			r.changes("adoption", one, r.withoutChecksumsOfHooks(r.adopt(c, nil, true)))
+			r.changes("upgrade after adoption", one, r.withoutChecksumsOfHooks(r.upgrade(c, nil)))
 		})
 	}
 	if rendered == 0 {
 		t.Fatal("no chart beside CONFIGURATOR_TEST_CHARTS renders; see tests/tiers/README.md")
 	}
+}
+
+// withoutChecksumsOfHooks omits the checksums in the Pod templates of hooks. An adoption reads no hook that an event creates anew.
+func (r *release) withoutChecksumsOfHooks(all fields) fields {
+	for _, object := range r.live {
+		maps.DeleteFunc(all, func(path, _ string) bool {
+			return object.IsHook() && strings.HasPrefix(path, object.ID.Name+"/spec/template/metadata/annotations/checksum/")
+		})
+	}
+	return all
 }
 
 // The folder has a folder for each chart, and in it one for each version, in the order of their names.

@@ -19,7 +19,8 @@ use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions, Server
 use configurator_tests::guests::workspace;
 use expect_test::expect_file;
 use futures::{StreamExt as _, stream};
-use kube::Client;
+use kube::config::{KubeConfigOptions, Kubeconfig};
+use kube::{Client, Config};
 use similar::TextDiff;
 
 use crate::api_conformance::mask::Mask;
@@ -40,8 +41,13 @@ impl Servers {
         let plane = ControlPlane::start(&ControlPlaneOptions::CLUSTER).await?;
         let server =
             ApiServer::open(Store::memory(), ApiServerOptions::new(jiff::Timestamp::now)).await?;
+        // A host's client withholds a part of some errors.
+        let kubeconfig = Kubeconfig::read_from(&plane.info().kubernetes.kubeconfig)?;
+        let mut config =
+            Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await?;
+        config.proxy_url = None;
         let servers = Self {
-            real: plane.info().client().await?,
+            real: Client::try_from(config)?,
             embedded: Client::new(server, "default"),
         };
         Ok((plane, servers))

@@ -132,11 +132,9 @@ async fn play(scene: &mut Scene) -> Result<()> {
     scene.delete_while_down().await?;
     oracles::check_cleanup(scene).await;
     let gone = (sites.iter()).map(|site| text(site, "/metadata/uid").to_owned());
-    always::check_records(
-        &*scene.stage.servers.config,
-        &gone.collect(),
-        &scene.journal,
-    )
-    .await?;
+    let gone = gone.collect();
+    // The records go after the run for the deletion has ended.
+    let are_gone = async || always::check_records(&*scene.stage.servers.config, &gone).await;
+    oracles::eventually(scene, oracles::Promise::NoRecordOutlives, are_gone).await;
     scene.kill_hosts().await
 }

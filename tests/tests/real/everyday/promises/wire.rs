@@ -67,7 +67,9 @@ impl Wire {
         let Some(access) = Access::of(&parts) else {
             return Ok(self.server().send(Request::from_parts(parts, body)).await?);
         };
-        self.repeats.check(&access, &self.journal).await;
+        self.repeats
+            .check(&access, body.try_clone(), &self.journal)
+            .await;
         let Access {
             verb,
             resource,

@@ -94,7 +94,9 @@ impl Kubernetes {
         if self.state().is_down {
             return failure(503, "ServiceUnavailable", "the API is down");
         }
-        self.repeats.check(&access, &self.journal).await;
+        self.repeats
+            .check(&access, body.try_clone(), &self.journal)
+            .await;
         let is_write = !parts.method.is_safe()
             && !parts
                 .uri

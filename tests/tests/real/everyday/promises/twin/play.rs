@@ -437,7 +437,9 @@ impl<'a> Play<'a> {
             .iter()
             .filter(|(_, app)| app.end == Some(Act::DeleteNamespace));
         gone.extend(namespaces.map(|(number, _)| format!("app-{number}")));
-        check_records(&*self.stage.servers.config, &gone, &self.journal).await?;
+        if let Err(error) = check_records(&*self.stage.servers.config, &gone).await {
+            (self.journal).check(Promise::NoRecordOutlives, false, || format!("{error:#}"));
+        }
         Ok(snapshot)
     }
 
