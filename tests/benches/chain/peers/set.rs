@@ -1,4 +1,4 @@
-//! Measures each stage in the life of an operator's objects: creation, a restart, a change and deletion.
+//! Measures each stage in the life of an operator's objects: creation, a change, a restart, another change and deletion.
 
 mod apps;
 
@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result};
 use configurator_tests::controlplane::{ConnectionInfo, ControlPlane, ControlPlaneOptions};
 use tokio::time::timeout;
 
-use self::apps::Apps;
+use self::apps::{Apps, Statuses};
 use super::options::Options;
 use super::process::{Peer, Processes};
 use super::requests::AuditLog;
@@ -17,7 +17,13 @@ use super::workload::Workload;
 use crate::measure::{cpu_time_of_descendants, median};
 
 const REFERENCE: &str = "controller-runtime";
-const STAGES: [&str; 4] = ["new", "restart", "change", "deletion"];
+const STAGES: [&str; 5] = [
+    "new",
+    "change",
+    "restart",
+    "change after the restart",
+    "deletion",
+];
 const COLUMNS: [&str; 6] = [
     "requests",
     "ms",
@@ -107,8 +113,9 @@ async fn measure(
     let new = stage
         .end(&mut processes, apps, statuses.until_ready(1))
         .await?;
-    processes.stop()?;
     apps.check_members(1).await?;
+    let change = measure_change(info, &mut processes, apps, &mut statuses, 2).await?;
+    processes.stop()?;
 
     let stage = Stage::begin(info, Duration::ZERO)?;
     let mut processes = peer.start()?;
@@ -116,17 +123,31 @@ async fn measure(
     // A restart has no result whose time could count.
     restart[1] = f64::NAN;
 
-    let changing = async { tokio::try_join!(apps.change(2), statuses.until_ready(2)).map(drop) };
-    let stage = Stage::begin(info, processes.cpu_time()?)?;
-    let change = stage.end(&mut processes, apps, changing).await?;
+    let later_change = measure_change(info, &mut processes, apps, &mut statuses, 3).await?;
     drop(statuses);
-    apps.check_members(2).await?;
 
     apps.until_collector_knows_them().await;
     let stage = Stage::begin(info, processes.cpu_time()?)?;
     let deletion = stage.end(&mut processes, apps, apps.delete()).await?;
     processes.stop()?;
-    Ok([new, restart, change, deletion])
+    Ok([new, change, restart, later_change, deletion])
+}
+
+/// Brings all Apps to a new generation, and checks their members.
+async fn measure_change(
+    info: &ConnectionInfo,
+    processes: &mut Processes,
+    apps: &Apps,
+    statuses: &mut Statuses,
+    generation: i64,
+) -> Result<Figures> {
+    let changing = async {
+        tokio::try_join!(apps.change(generation), statuses.until_ready(generation)).map(drop)
+    };
+    let stage = Stage::begin(info, processes.cpu_time()?)?;
+    let figures = stage.end(processes, apps, changing).await?;
+    apps.check_members(generation).await?;
+    Ok(figures)
 }
 
 /// The counters at the start of a stage.
