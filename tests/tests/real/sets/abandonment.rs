@@ -18,11 +18,18 @@ on_both!(
         scene.owner("web", entries.clone()).await?;
         scene.until_state("web", "Ready").await?;
         let before = scene.config_map("a").await?.unwrap();
-        scene.annotate("web", ABANDON, Some("moved to another team")).await?;
+        scene
+            .annotate("web", ABANDON, Some("moved to another team"))
+            .await?;
         let failure = scene.failure("web").await?;
         assert!(failure.contains("the set was abandoned"), "{failure}");
         let messages = scene.events("SetAbandoned").await?;
-        assert_eq!(messages, ["the set is abandoned, and no member was deleted (moved to another team): the host removed its marks from the members"]);
+        assert_eq!(
+            messages,
+            [
+                "the set is abandoned, and no member was deleted (moved to another team): the host removed its marks from the members"
+            ]
+        );
         let after = scene.config_map("a").await?.unwrap();
         assert_eq!(after["metadata"]["uid"], before["metadata"]["uid"]);
         assert_eq!(after["metadata"]["labels"], Value::Null);
@@ -32,9 +39,12 @@ on_both!(
         scene.until_state("web", "Failed").await?;
         assert_eq!(scene.members().await?, ["a"]);
         scene.annotate("web", ABANDON, Some("once more")).await?;
-        scene.world.until("the set is abandoned again", || async {
-            Ok(scene.members().await?.is_empty())
-        }).await?;
+        scene
+            .world
+            .until("the set is abandoned again", || async {
+                Ok(scene.members().await?.is_empty())
+            })
+            .await?;
         scene.delete_owner("web").await?;
         scene.until_gone("web").await?;
         assert!(scene.config_map("b").await?.is_some());
@@ -52,18 +62,27 @@ on_both!(
         let name = set.metadata.name.unwrap();
         let sets = scene.api("configurator.dev/v1alpha1", "ObjectSet").await?;
         let damage = json!({"spec": {"members": []}});
-        sets.patch(&name, &PatchParams::default(), &Patch::Merge(&damage)).await?;
+        sets.patch(&name, &PatchParams::default(), &Patch::Merge(&damage))
+            .await?;
         let scene = scene.restart().await?;
         let failure = scene.failure("web").await?;
-        assert!(failure.contains("was changed by something other than a host"), "{failure}");
+        assert!(
+            failure.contains("was changed by something other than a host"),
+            "{failure}"
+        );
         assert!(failure.contains(ABANDON), "{failure}");
         scene.delete_owner("web").await?;
-        scene.annotate("web", ABANDON, Some("the inventory was edited")).await?;
+        scene
+            .annotate("web", ABANDON, Some("the inventory was edited"))
+            .await?;
         scene.until_gone("web").await?;
         assert!(scene.config_map("a").await?.is_some());
         assert!(sets.get_opt(&name).await?.is_none());
         let messages = scene.events("SetAbandoned").await?;
-        assert!(messages[0].contains("its members still have its marks"), "{messages:?}");
+        assert!(
+            messages[0].contains("its members still have its marks"),
+            "{messages:?}"
+        );
         scene.world.stop().await
     }
 );

@@ -11,7 +11,9 @@ on_both!(
     /// The inventory also records each member's wave, which is its position in the deletion order.
     each_member_of_a_diamond_is_written_once_after_its_dependencies,
     async |scene: Scene| {
-        let (scene, writes) = scene.with_gate(KubernetesVerb::Apply, GateMode::Open).await?;
+        let (scene, writes) = scene
+            .with_gate(KubernetesVerb::Apply, GateMode::Open)
+            .await?;
         let diamond = json!([
             entry_after("d", "4", &["b", "c"]),
             entry_after("b", "2", &["a"]),
@@ -26,9 +28,22 @@ on_both!(
         let members = scene.members().await?;
         assert_eq!((&*members[0], &*members[3]), ("a", "d"));
         let set = scene.object_set("web").await?.unwrap();
-        let mut names: Vec<_> = set.spec.members.iter().map(|member| (member.name.as_str(), member.wave)).collect();
+        let mut names: Vec<_> = set
+            .spec
+            .members
+            .iter()
+            .map(|member| (member.name.as_str(), member.wave))
+            .collect();
         names.sort_unstable();
-        assert_eq!(names, [("a", Some(2)), ("b", Some(1)), ("c", Some(1)), ("d", Some(0))]);
+        assert_eq!(
+            names,
+            [
+                ("a", Some(2)),
+                ("b", Some(1)),
+                ("c", Some(1)),
+                ("d", Some(0))
+            ]
+        );
         scene.world.stop().await
     }
 );
@@ -42,7 +57,9 @@ on_both!(
         scene.owner("web", json!([first, entry("b", "1")])).await?;
         scene.until_state("web", "Ready").await?;
         let before = scene.config_map("b").await?.unwrap();
-        scene.owner("web", json!([entry("a", "2"), entry("b", "1")])).await?;
+        scene
+            .owner("web", json!([entry("a", "2"), entry("b", "1")]))
+            .await?;
         scene
             .world
             .until("the change is applied", || async {
@@ -71,7 +88,10 @@ on_both!(
         let requests = scene.world.metric_sum("configurator_requests_total", "");
         scene.suspend("web", false).await?;
         scene.until_state("web", "Ready").await?;
-        assert_eq!(scene.world.metric_sum("configurator_requests_total", ""), requests);
+        assert_eq!(
+            scene.world.metric_sum("configurator_requests_total", ""),
+            requests
+        );
         scene.world.stop().await
     }
 );
@@ -82,16 +102,30 @@ on_both!(
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
         scene.until_state("web", "Ready").await?;
-        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "mine", "other": "kept"}})).await?;
+        scene
+            .patch_externally(
+                "v1",
+                "ConfigMap",
+                "a",
+                json!({"data": {"text": "mine", "other": "kept"}}),
+            )
+            .await?;
         scene
             .world
             .until("the drift is repaired", || async {
-                Ok(scene.config_map("a").await?.unwrap()["data"] == json!({"text": "1", "other": "kept"}))
+                Ok(scene.config_map("a").await?.unwrap()["data"]
+                    == json!({"text": "1", "other": "kept"}))
             })
             .await?;
         let events = scene.events("DriftRepaired").await?;
-        assert!(events[0].contains("ConfigMap") && events[0].contains("meddler"), "{events:?}");
-        assert_eq!(scene.world.metric_sum("configurator_set_repairs_total", ""), 1);
+        assert!(
+            events[0].contains("ConfigMap") && events[0].contains("meddler"),
+            "{events:?}"
+        );
+        assert_eq!(
+            scene.world.metric_sum("configurator_set_repairs_total", ""),
+            1
+        );
         scene.world.stop().await
     }
 );
@@ -104,11 +138,18 @@ on_both!(
         scene.until_state("web", "Ready").await?;
         let uid = |object: serde_json::Value| object["metadata"]["uid"].clone();
         let before = uid(scene.config_map("a").await?.unwrap());
-        scene.api("v1", "ConfigMap").await?.delete("a", &Default::default()).await?;
+        scene
+            .api("v1", "ConfigMap")
+            .await?
+            .delete("a", &Default::default())
+            .await?;
         scene
             .world
             .until("the member is recreated", || async {
-                Ok(scene.config_map("a").await?.is_some_and(|object| uid(object) != before))
+                Ok(scene
+                    .config_map("a")
+                    .await?
+                    .is_some_and(|object| uid(object) != before))
             })
             .await?;
         scene.until_state("web", "Ready").await?;
@@ -132,7 +173,9 @@ on_both!(
         adopted["force"] = json!(true);
         let mut kept = entry("kept", "ours");
         kept["onExisting"] = json!("createOnly");
-        scene.owner("web", json!([entry("refused", "ours"), adopted, kept])).await?;
+        scene
+            .owner("web", json!([entry("refused", "ours"), adopted, kept]))
+            .await?;
         scene.until_state("web", "Failed").await?;
         let failure = scene.failure("web").await?;
         expect![[r#"ResourceGeneric: entry "refused": ConfigMap existing-objects-are-adopted-only-on-req/refused exists and belongs to no set; delete it, or set `on-existing` to `adopt`"#]]
@@ -171,10 +214,15 @@ on_both!(
     async |scene: Scene| {
         scene.owner("first", json!([entry("a", "1")])).await?;
         scene.until_state("first", "Ready").await?;
-        scene.owner("second", json!([entry("a", "2"), entry("b", "2")])).await?;
+        scene
+            .owner("second", json!([entry("a", "2"), entry("b", "2")]))
+            .await?;
         scene.until_state("second", "Failed").await?;
         let failure = scene.failure("second").await?;
-        assert!(failure.contains("ConfigMap") && failure.contains("belongs to the ObjectSet"), "{failure}");
+        assert!(
+            failure.contains("ConfigMap") && failure.contains("belongs to the ObjectSet"),
+            "{failure}"
+        );
         assert!(failure.contains("/first-"), "{failure}");
         let before = scene.config_map("a").await?.unwrap();
         assert_eq!(before["data"]["text"], "1");
@@ -194,7 +242,9 @@ on_both!(
         a["ignore"] = json!([".data.text"]);
         scene.owner("web", json!([a])).await?;
         scene.until_state("web", "Ready").await?;
-        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "theirs"}})).await?;
+        scene
+            .patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "theirs"}}))
+            .await?;
         a["object"]["data"]["more"] = json!("2");
         scene.owner("web", json!([a])).await?;
         scene
@@ -203,7 +253,10 @@ on_both!(
                 Ok(scene.config_map("a").await?.unwrap()["data"]["more"] == "2")
             })
             .await?;
-        assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "theirs");
+        assert_eq!(
+            scene.config_map("a").await?.unwrap()["data"]["text"],
+            "theirs"
+        );
         scene.world.stop().await
     }
 );
@@ -242,7 +295,10 @@ on_both!(
         scene.owner("web", json!([entry("a", "1"), secret])).await?;
         let failure = scene.failure("web").await?;
         assert!(failure.contains("ResourcePermission"), "{failure}");
-        let rules = format!(r#"{{apiGroups: [""], resources: ["secrets"], verbs: [apply, delete, get, watch], namespaces: ["{}"]}}"#, scene.name);
+        let rules = format!(
+            r#"{{apiGroups: [""], resources: ["secrets"], verbs: [apply, delete, get, watch], namespaces: ["{}"]}}"#,
+            scene.name
+        );
         assert!(failure.contains(&rules), "{failure}");
         assert!(scene.config_map("a").await?.is_none());
         assert!(scene.object_set("web").await?.is_none());
@@ -305,12 +361,19 @@ on_both!(
         let contentions = scene.world.metric("configurator_set_contentions_total");
         assert!(contentions.ends_with(" 1"), "{contentions}");
         // The first backoff delay may have passed already, so keep changing the field. The next delay is twice as long.
-        scene.world.until("a repair is delayed", || async {
-            scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}})).await?;
-            let status = scene.object_set("web").await?.unwrap().status.unwrap();
-            Ok(status.waiting_for.contains("keeps being changed externally")
-                && scene.config_map("a").await?.unwrap()["data"]["text"] == "mine")
-        }).await?;
+        scene
+            .world
+            .until("a repair is delayed", || async {
+                scene
+                    .patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}}))
+                    .await?;
+                let status = scene.object_set("web").await?.unwrap().status.unwrap();
+                Ok(status
+                    .waiting_for
+                    .contains("keeps being changed externally")
+                    && scene.config_map("a").await?.unwrap()["data"]["text"] == "mine")
+            })
+            .await?;
         // The host writes a changed entry at once.
         let mut changed = entry("a", "2");
         changed["force"] = json!(true);

@@ -72,7 +72,12 @@ on_both!(
     /// With `Delete`, the host deletes the members of each set in reverse order, even after a restart. The owners remain.
     members_are_deleted_in_order,
     async |scene: Scene| {
-        scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;
+        scene
+            .owner(
+                "web",
+                json!([entry("a", "1"), entry_after("b", "1", &["a"])]),
+            )
+            .await?;
         scene.owner("db", json!([entry("c", "1")])).await?;
         scene.owner("none", json!([])).await?;
         scene.until_state("web", "Ready").await?;
@@ -81,8 +86,14 @@ on_both!(
         scene.hold("b", true).await?;
         set_deletion_policy(&scene, "Delete").await?;
         delete_configurator(&scene).await?;
-        scene.until_reason("web", "finalizers are not complete").await?;
-        assert!(scene.config_map("a").await?.unwrap()["metadata"].get("deletionTimestamp").is_none());
+        scene
+            .until_reason("web", "finalizers are not complete")
+            .await?;
+        assert!(
+            scene.config_map("a").await?.unwrap()["metadata"]
+                .get("deletionTimestamp")
+                .is_none()
+        );
         let scene = scene.restart().await?;
         scene.until_gone("c").await?;
         scene.hold("b", false).await?;
@@ -104,10 +115,19 @@ on_both!(
         scene.until_state("web", "Ready").await?;
         delete_configurator(&scene).await?;
         let remaining = remaining_set_events(&scene).await?;
-        assert!(remaining[0].contains("it stays until their owners are deleted"), "{remaining:?}");
+        assert!(
+            remaining[0].contains("it stays until their owners are deleted"),
+            "{remaining:?}"
+        );
         // The host reconciles the Configurator's sets as before.
-        scene.owner("web", json!([entry("a", "2"), entry("b", "1")])).await?;
-        scene.until_status("web", "b is ready", |status| status.objects == 2 && status.ready == 2).await?;
+        scene
+            .owner("web", json!([entry("a", "2"), entry("b", "1")]))
+            .await?;
+        scene
+            .until_status("web", "b is ready", |status| {
+                status.objects == 2 && status.ready == 2
+            })
+            .await?;
         set_deletion_policy(&scene, "Orphan").await?;
         until_configurator_is_gone(&scene).await?;
         assert_eq!(scene.members().await?, [""; 0]);
@@ -125,7 +145,12 @@ on_both!(
     sets_of_machines_are_also_deleted,
     async |scene: Scene| {
         declare_creating_machine(&scene, Some("root")).await?;
-        scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;
+        scene
+            .owner(
+                "web",
+                json!([entry("a", "1"), entry_after("b", "1", &["a"])]),
+            )
+            .await?;
         scene.until_state("web", "Ready").await?;
         set_deletion_policy(&scene, "Delete").await?;
         delete_configurator(&scene).await?;
@@ -145,28 +170,56 @@ on_both!(
         scene.until_state("web", "Ready").await?;
         let api: Api<ClusterConfigurator> = Api::all(scene.world.client.clone());
         let patch = json!({"spec": {"sets": null}});
-        let changed = api.patch(&scene.name, &PatchParams::default(), &Patch::Merge(&patch)).await?;
+        let changed = api
+            .patch(&scene.name, &PatchParams::default(), &Patch::Merge(&patch))
+            .await?;
         let message = || async {
             let status = api.get(&scene.name).await?.status.unwrap_or_default();
-            let condition = status.conditions.into_iter().find(|condition| condition.reason == "SetsRemain");
-            anyhow::Ok(condition.map(|condition| condition.message).unwrap_or_default())
+            let condition = status
+                .conditions
+                .into_iter()
+                .find(|condition| condition.reason == "SetsRemain");
+            anyhow::Ok(
+                condition
+                    .map(|condition| condition.message)
+                    .unwrap_or_default(),
+            )
         };
-        scene.world.until("the change is refused", || async {
-            Ok(message().await?.contains("`spec.sets` is missing"))
-        }).await?;
-        assert!(message().await?.contains("the set of ConfigMap "), "{}", message().await?);
+        scene
+            .world
+            .until("the change is refused", || async {
+                Ok(message().await?.contains("`spec.sets` is missing"))
+            })
+            .await?;
+        assert!(
+            message().await?.contains("the set of ConfigMap "),
+            "{}",
+            message().await?
+        );
         scene.owner("web", json!([entry("a", "2")])).await?;
-        scene.world.until("the previous generation keeps running", || async {
-            Ok(scene.config_map("a").await?.unwrap()["data"]["text"] == "2")
-        }).await?;
+        scene
+            .world
+            .until("the previous generation keeps running", || async {
+                Ok(scene.config_map("a").await?.unwrap()["data"]["text"] == "2")
+            })
+            .await?;
         scene.delete_owner("web").await?;
         scene.until_gone("web").await?;
         assert_eq!(scene.members().await?, [""; 0]);
-        scene.world.until("the change takes effect", || async {
-            let status = api.get(&scene.name).await?.status.unwrap_or_default();
-            let ready = status.conditions.iter().find(|condition| condition.type_ == "Ready");
-            Ok(ready.is_some_and(|ready| ready.status == "True" && ready.observed_generation == changed.metadata.generation))
-        }).await?;
+        scene
+            .world
+            .until("the change takes effect", || async {
+                let status = api.get(&scene.name).await?.status.unwrap_or_default();
+                let ready = status
+                    .conditions
+                    .iter()
+                    .find(|condition| condition.type_ == "Ready");
+                Ok(ready.is_some_and(|ready| {
+                    ready.status == "True"
+                        && ready.observed_generation == changed.metadata.generation
+                }))
+            })
+            .await?;
         scene.world.stop().await
     }
 );

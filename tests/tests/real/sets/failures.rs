@@ -16,17 +16,66 @@ on_both!(
     a_failure_is_reported_early_and_each_member_has_a_state_and_reason,
     async |scene: Scene| {
         scene.define_things().await?;
-        let set = json!([thing("t", "object.status.broken"), thing("u", "object.status.broken"), entry_after("b", "1", &["t"])]);
+        let set = json!([
+            thing("t", "object.status.broken"),
+            thing("u", "object.status.broken"),
+            entry_after("b", "1", &["t"])
+        ]);
         scene.owner("web", set).await?;
-        scene.until_status("web", "all members wait", |status| status.state == "Progressing" && status.members.len() == 3).await?;
-        scene.set_status("sets.example/v1", "Thing", "t", json!({"broken": true})).await?;
-        let status = scene.until_status("web", "t has failed", |status| status.members.first().is_some_and(|first| first.state == "Failed")).await?;
-        let members: Vec<_> = status.members.iter().map(|member| (member.entry.as_str(), member.state.as_str(), member.waits_for.as_str())).collect();
-        assert_eq!(members, [("t", "Failed", ""), ("u", "Waiting", ""), ("b", "Blocked", "t")]);
-        assert_eq!(status.members[0].reason, "the expression of `failed-when` is true");
-        assert_eq!(status.members[1].reason, "object.status.ready: the expression failed: No such key: status");
-        scene.set_status("sets.example/v1", "Thing", "t", json!({"broken": false, "ready": true})).await?;
-        scene.set_status("sets.example/v1", "Thing", "u", json!({"ready": true})).await?;
+        scene
+            .until_status("web", "all members wait", |status| {
+                status.state == "Progressing" && status.members.len() == 3
+            })
+            .await?;
+        scene
+            .set_status("sets.example/v1", "Thing", "t", json!({"broken": true}))
+            .await?;
+        let status = scene
+            .until_status("web", "t has failed", |status| {
+                status
+                    .members
+                    .first()
+                    .is_some_and(|first| first.state == "Failed")
+            })
+            .await?;
+        let members: Vec<_> = status
+            .members
+            .iter()
+            .map(|member| {
+                (
+                    member.entry.as_str(),
+                    member.state.as_str(),
+                    member.waits_for.as_str(),
+                )
+            })
+            .collect();
+        assert_eq!(
+            members,
+            [
+                ("t", "Failed", ""),
+                ("u", "Waiting", ""),
+                ("b", "Blocked", "t")
+            ]
+        );
+        assert_eq!(
+            status.members[0].reason,
+            "the expression of `failed-when` is true"
+        );
+        assert_eq!(
+            status.members[1].reason,
+            "object.status.ready: the expression failed: No such key: status"
+        );
+        scene
+            .set_status(
+                "sets.example/v1",
+                "Thing",
+                "t",
+                json!({"broken": false, "ready": true}),
+            )
+            .await?;
+        scene
+            .set_status("sets.example/v1", "Thing", "u", json!({"ready": true}))
+            .await?;
         scene.until_state("web", "Ready").await?;
         scene.world.stop().await
     }
@@ -54,13 +103,27 @@ on_both!(
             "spec": {"set": set.to_string()},
         });
         scene.world.apply(&owner).await?;
-        let written = scene.world.until("the status of the owner is written", || async {
-            let owner = scene.object("sets.example/v1", "Thing", "web").await?.unwrap();
-            Ok(owner["status"]["said"] == true)
-        });
+        let written = scene
+            .world
+            .until("the status of the owner is written", || async {
+                let owner = scene
+                    .object("sets.example/v1", "Thing", "web")
+                    .await?
+                    .unwrap();
+                Ok(owner["status"]["said"] == true)
+            });
         written.await?;
-        let version = |object: &Value| object["metadata"]["resourceVersion"].as_str().unwrap().parse::<u64>().unwrap();
-        let owner = scene.object("sets.example/v1", "Thing", "web").await?.unwrap();
+        let version = |object: &Value| {
+            object["metadata"]["resourceVersion"]
+                .as_str()
+                .unwrap()
+                .parse::<u64>()
+                .unwrap()
+        };
+        let owner = scene
+            .object("sets.example/v1", "Thing", "web")
+            .await?
+            .unwrap();
         for name in ["a", "b"] {
             let member = scene.config_map(name).await?.unwrap();
             assert!(version(&owner) > version(&member), "{name}");
@@ -73,21 +136,27 @@ on_both!(
     /// A member whose deletion is refused stays in the inventory. The host deletes the member once the refusal ends.
     a_member_whose_deletion_is_refused_stays_in_the_inventory,
     async |scene: Scene| {
-        let verbs = |verbs: Value| move |object: &mut Value| {
-            object["spec"]["capabilities"]["kubernetes"] = json!([
-                {"apiGroups": [""], "resources": ["configmaps"], "namespaces": ["*"], "verbs": verbs},
-            ]);
+        let verbs = |verbs: Value| {
+            move |object: &mut Value| {
+                object["spec"]["capabilities"]["kubernetes"] = json!([
+                    {"apiGroups": [""], "resources": ["configmaps"], "namespaces": ["*"], "verbs": verbs},
+                ]);
+            }
         };
         scene.owner("web", json!([entry("a", "1")])).await?;
         scene.until_state("web", "Ready").await?;
-        scene.configure(verbs(json!(["get", "apply", "watch"]))).await?;
+        scene
+            .configure(verbs(json!(["get", "apply", "watch"])))
+            .await?;
         scene.delete_owner("web").await?;
         let status = scene.until_state("web", "Failed").await?;
         assert!(status.members[0].reason.contains("delete"), "{status:?}");
         let stored = scene.object_set("web").await?.unwrap();
         assert_eq!(stored.spec.members.len(), 1);
         assert!(scene.config_map("a").await?.is_some());
-        scene.configure(verbs(json!(["get", "apply", "watch", "delete"]))).await?;
+        scene
+            .configure(verbs(json!(["get", "apply", "watch", "delete"])))
+            .await?;
         scene.until_gone("web").await?;
         assert_eq!(scene.members().await?, [""; 0]);
         scene.world.stop().await
@@ -100,8 +169,12 @@ on_both!(
     async |scene: Scene| {
         let mut first = entry("a", "no");
         first["readyWhen"] = json!("object.data.text == 'ready'");
-        scene.owner("web", json!([first, entry_after("b", "1", &["a"])])).await?;
-        scene.until_reason("web", "object.data.text == 'ready'").await?;
+        scene
+            .owner("web", json!([first, entry_after("b", "1", &["a"])]))
+            .await?;
+        scene
+            .until_reason("web", "object.data.text == 'ready'")
+            .await?;
         scene.delete_owner("web").await?;
         scene.until_gone("web").await?;
         assert_eq!(scene.members().await?, [""; 0]);
@@ -135,9 +208,17 @@ on_both!(
             .await?;
         let mut large = entry("a", "1");
         large["padding"] = json!(3 << 20);
-        scene.owner("web", json!([large, entry("b", "1"), entry_after("c", "1", &["a"])])).await?;
+        scene
+            .owner(
+                "web",
+                json!([large, entry("b", "1"), entry_after("c", "1", &["a"])]),
+            )
+            .await?;
         let failure = scene.failure("web").await?;
-        assert!(failure.contains("entry \"a\": ") && failure.contains("limit is 3145728"), "{failure}");
+        assert!(
+            failure.contains("entry \"a\": ") && failure.contains("limit is 3145728"),
+            "{failure}"
+        );
         assert_eq!(scene.members().await?, ["b"]);
         scene.world.stop().await
     }
@@ -150,16 +231,33 @@ on_both!(
         let one_attempt = |object: &mut Value| object["spec"]["retry"] = json!({"maxAttempts": 1});
         scene.configure(one_attempt).await?;
         let metadata = json!({"name": "taken", "namespace": scene.name});
-        scene.world.apply(&json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata})).await?;
+        scene
+            .world
+            .apply(&json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}))
+            .await?;
         let namespace = format!("{}-late", scene.name);
         let mut rejected = entry("rejected", "1");
         rejected["object"]["metadata"]["namespace"] = json!(namespace);
-        scene.owner("web", json!([entry("taken", "1"), rejected])).await?;
+        scene
+            .owner("web", json!([entry("taken", "1"), rejected]))
+            .await?;
         let failure = scene.failure("web").await?;
-        assert!(failure.contains("entry \"taken\"") && failure.contains("entry \"rejected\""), "{failure}");
+        assert!(
+            failure.contains("entry \"taken\"") && failure.contains("entry \"rejected\""),
+            "{failure}"
+        );
 
-        scene.api("v1", "ConfigMap").await?.delete("taken", &Default::default()).await?;
-        scene.world.apply(&json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}})).await?;
+        scene
+            .api("v1", "ConfigMap")
+            .await?
+            .delete("taken", &Default::default())
+            .await?;
+        scene
+            .world
+            .apply(
+                &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}}),
+            )
+            .await?;
         let retry = scene.declaration(|object| {
             one_attempt(object);
             object["metadata"]["annotations"] = json!({"configurator.dev/retry": "1"});

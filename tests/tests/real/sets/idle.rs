@@ -37,36 +37,69 @@ on_both!(
     an_idle_set_reads_only_changed_members,
     async |scene: Scene| {
         scene.with_idle_sets().await?;
-        let entries = json!([entry("a", "1"), entry_after("b", "1", &["a"]), entry_after("c", "1", &["b"])]);
+        let entries = json!([
+            entry("a", "1"),
+            entry_after("b", "1", &["a"]),
+            entry_after("c", "1", &["b"])
+        ]);
         scene.owner("web", entries.clone()).await?;
         scene.until_state("web", "Ready").await?;
         scene.until_idle(1).await?;
-        let count = || (scene.world.metric_sum("configurator_runs_total", ""), scene.world.metric_sum("configurator_requests_total", ""));
+        let count = || {
+            (
+                scene.world.metric_sum("configurator_runs_total", ""),
+                scene.world.metric_sum("configurator_requests_total", ""),
+            )
+        };
 
         let (runs, requests) = count();
         scene.annotate("web", "touched", Some("yes")).await?;
         scene.until_runs(runs).await?;
         // The inventory records the owner's new digest.
         scene.until_idle(1).await?;
-        assert_eq!(scene.world.metric_sum("configurator_requests_total", ""), requests);
+        assert_eq!(
+            scene.world.metric_sum("configurator_requests_total", ""),
+            requests
+        );
 
         // Another client's label is not drift, but the host must check the entry to know that.
         let (runs, requests) = count();
-        scene.patch_externally("v1", "ConfigMap", "a", json!({"metadata": {"labels": {"theirs": "yes"}}})).await?;
+        scene
+            .patch_externally(
+                "v1",
+                "ConfigMap",
+                "a",
+                json!({"metadata": {"labels": {"theirs": "yes"}}}),
+            )
+            .await?;
         scene.until_runs(runs).await?;
         scene.until_idle(1).await?;
-        assert_eq!(scene.world.metric_sum("configurator_requests_total", ""), requests + 1);
-        assert_eq!(scene.config_map("a").await?.unwrap()["metadata"]["labels"]["theirs"], "yes");
+        assert_eq!(
+            scene.world.metric_sum("configurator_requests_total", ""),
+            requests + 1
+        );
+        assert_eq!(
+            scene.config_map("a").await?.unwrap()["metadata"]["labels"]["theirs"],
+            "yes"
+        );
 
         let (runs, requests) = count();
-        scene.patch_externally("v1", "ConfigMap", "b", json!({"data": {"text": "mine"}})).await?;
-        scene.world.until("b is repaired", || async {
-            Ok(scene.config_map("b").await?.unwrap()["data"]["text"] == "1")
-        }).await?;
+        scene
+            .patch_externally("v1", "ConfigMap", "b", json!({"data": {"text": "mine"}}))
+            .await?;
+        scene
+            .world
+            .until("b is repaired", || async {
+                Ok(scene.config_map("b").await?.unwrap()["data"]["text"] == "1")
+            })
+            .await?;
         scene.until_runs(runs).await?;
         scene.until_idle(1).await?;
         // Expect a read, a read of the field managers, a write that conflicts with the other manager, and one that reclaims the field.
-        assert_eq!(scene.world.metric_sum("configurator_requests_total", ""), requests + 4);
+        assert_eq!(
+            scene.world.metric_sum("configurator_requests_total", ""),
+            requests + 4
+        );
         assert_eq!(scene.events("DriftRepaired").await?.len(), 1);
         scene.world.stop().await
     }
@@ -77,29 +110,48 @@ on_both!(
     an_idle_set_is_reconciled_like_any_other,
     async |scene: Scene| {
         scene.with_idle_sets().await?;
-        scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;
+        scene
+            .owner(
+                "web",
+                json!([entry("a", "1"), entry_after("b", "1", &["a"])]),
+            )
+            .await?;
         scene.until_state("web", "Ready").await?;
         scene.until_idle(1).await?;
         let before = scene.config_map("b").await?.unwrap();
         let maps = scene.api("v1", "ConfigMap").await?;
-        maps.delete("b", &kube::api::DeleteParams::default()).await?;
-        scene.world.until("b is created again", || async {
-            let object = scene.config_map("b").await?;
-            Ok(object.is_some_and(|object| object["metadata"]["uid"] != before["metadata"]["uid"]))
-        }).await?;
+        maps.delete("b", &kube::api::DeleteParams::default())
+            .await?;
+        scene
+            .world
+            .until("b is created again", || async {
+                let object = scene.config_map("b").await?;
+                Ok(object
+                    .is_some_and(|object| object["metadata"]["uid"] != before["metadata"]["uid"]))
+            })
+            .await?;
         scene.until_idle(1).await?;
-        scene.owner("web", json!([entry("a", "2"), entry("c", "1")])).await?;
-        scene.world.until("the change is applied", || async {
-            Ok(scene.members().await?.len() == 2 && scene.config_map("b").await?.is_none())
-        }).await?;
+        scene
+            .owner("web", json!([entry("a", "2"), entry("c", "1")]))
+            .await?;
+        scene
+            .world
+            .until("the change is applied", || async {
+                Ok(scene.members().await?.len() == 2 && scene.config_map("b").await?.is_none())
+            })
+            .await?;
         assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "2");
         scene.until_state("web", "Ready").await?;
         scene.until_idle(1).await?;
         // A suspended set is not idle, and the host does not repair its members.
         scene.suspend("web", true).await?;
-        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}})).await?;
+        scene
+            .patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}}))
+            .await?;
         scene.suspend("web", false).await?;
-        scene.until_field(CONFIG_MAP, "a", "/data/text", json!("2")).await?;
+        scene
+            .until_field(CONFIG_MAP, "a", "/data/text", json!("2"))
+            .await?;
         scene.until_state("web", "Ready").await?;
         scene.until_idle(1).await?;
         scene.delete_owner("web").await?;
@@ -122,18 +174,26 @@ on_both!(
         scene.owner("web", json!([thing])).await?;
         scene.until_reason("web", "object.status.up").await?;
         let up = |is_up: bool, round: u32| json!({"up": is_up, "round": round});
-        scene.set_status("sets.example/v1", "Thing", "thing", up(true, 1)).await?;
+        scene
+            .set_status("sets.example/v1", "Thing", "thing", up(true, 1))
+            .await?;
         scene.until_state("web", "Ready").await?;
         scene.until_idle(1).await?;
         // A status change that leaves the member ready has no effect.
         let runs = scene.world.metric_sum("configurator_runs_total", "");
-        scene.set_status("sets.example/v1", "Thing", "thing", up(true, 2)).await?;
-        scene.set_status("sets.example/v1", "Thing", "thing", up(false, 3)).await?;
+        scene
+            .set_status("sets.example/v1", "Thing", "thing", up(true, 2))
+            .await?;
+        scene
+            .set_status("sets.example/v1", "Thing", "thing", up(false, 3))
+            .await?;
         scene.until_state("web", "Progressing").await?;
         assert_eq!(scene.world.metric_sum("configurator_idle_sets", ""), 0);
         // The host counts a run after the run has published the status.
         scene.until_runs(runs).await?;
-        scene.set_status("sets.example/v1", "Thing", "thing", up(true, 4)).await?;
+        scene
+            .set_status("sets.example/v1", "Thing", "thing", up(true, 4))
+            .await?;
         scene.until_state("web", "Ready").await?;
         scene.until_idle(1).await?;
         scene.world.stop().await

@@ -47,8 +47,16 @@ on_both!(
     fields_applied_by_kubectl_are_taken_over,
     async |scene: Scene| {
         let metadata = json!({"labels": {"app": "web"}, "annotations": {LAST_APPLIED: "{}"}});
-        apply_by(&scene, "kubectl-client-side-apply", metadata, json!({"text": "0", "old": "x"})).await?;
-        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"theirs": "y"}})).await?;
+        apply_by(
+            &scene,
+            "kubectl-client-side-apply",
+            metadata,
+            json!({"text": "0", "old": "x"}),
+        )
+        .await?;
+        scene
+            .patch_externally("v1", "ConfigMap", "a", json!({"data": {"theirs": "y"}}))
+            .await?;
         let before = scene.config_map("a").await?.unwrap();
         scene.owner("web", json!([adopting_entry("1")])).await?;
         scene.until_state("web", "Ready").await?;
@@ -72,13 +80,20 @@ on_both!(
             "data": {"text": "0", "old": "x"},
         });
         let api = scene.api("v1", "ConfigMap").await?;
-        api.patch("a", &PatchParams::apply("helm"), &Patch::Apply(&object)).await?;
+        api.patch("a", &PatchParams::apply("helm"), &Patch::Apply(&object))
+            .await?;
         scene.owner("web", json!([adopting_entry("1")])).await?;
         scene.until_state("web", "Ready").await?;
         let object = scene.config_map("a").await?.unwrap();
         assert_eq!(object["data"], json!({"text": "1"}));
-        assert_eq!(object["metadata"]["labels"]["app.kubernetes.io/managed-by"], Value::Null);
-        assert_eq!(object["metadata"]["annotations"]["meta.helm.sh/release-name"], Value::Null);
+        assert_eq!(
+            object["metadata"]["labels"]["app.kubernetes.io/managed-by"],
+            Value::Null
+        );
+        assert_eq!(
+            object["metadata"]["annotations"]["meta.helm.sh/release-name"],
+            Value::Null
+        );
         assert_eq!(managers(&object), ["set Apply"]);
         scene.world.stop().await
     }
@@ -89,20 +104,32 @@ on_both!(
     an_annotation_repeats_the_adoption,
     async |scene: Scene| {
         let api = scene.api("v1", "ConfigMap").await?;
-        scene.apply_until_ready(json!([adopting_entry("0")])).await?;
-        for (text, adoption, stays) in [("1", None, true), ("2", Some("a"), false), ("3", Some("a"), true), ("4", Some("b"), false)] {
+        scene
+            .apply_until_ready(json!([adopting_entry("0")]))
+            .await?;
+        for (text, adoption, stays) in [
+            ("1", None, true),
+            ("2", Some("a"), false),
+            ("3", Some("a"), true),
+            ("4", Some("b"), false),
+        ] {
             for manager in ["helm", "kubectl"] {
                 let object = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "data": {manager: "x"}});
-                api.patch("a", &PatchParams::apply(manager), &Patch::Apply(&object)).await?;
+                api.patch("a", &PatchParams::apply(manager), &Patch::Apply(&object))
+                    .await?;
             }
             let mut member = adopting_entry(text);
             if let Some(adoption) = adoption {
-                member["object"]["metadata"]["annotations"] = json!({"configurator.dev/adoption": adoption});
+                member["object"]["metadata"]["annotations"] =
+                    json!({"configurator.dev/adoption": adoption});
             }
             scene.owner("web", json!([member])).await?;
-            scene.world.until("the entry is applied", || async {
-                Ok(scene.config_map("a").await?.unwrap()["data"]["text"] == text)
-            }).await?;
+            scene
+                .world
+                .until("the entry is applied", || async {
+                    Ok(scene.config_map("a").await?.unwrap()["data"]["text"] == text)
+                })
+                .await?;
             let object = scene.config_map("a").await?.unwrap();
             assert_eq!(object["data"]["helm"] == "x", stays, "{object}");
             assert_eq!(object["data"]["kubectl"], "x");
@@ -115,12 +142,22 @@ on_both!(
     /// Managers that `spec.sets.adoptedManagers` does not list keep their fields, and a conflict names the manager.
     unlisted_managers_keep_their_fields,
     async |scene: Scene| {
-        scene.configure(|object| object["spec"]["sets"] = json!({"adoptedManagers": ["tool-*"]})).await?;
+        scene
+            .configure(|object| object["spec"]["sets"] = json!({"adoptedManagers": ["tool-*"]}))
+            .await?;
         apply_by(&scene, "kubectl", json!({}), json!({"text": "0"})).await?;
         scene.owner("web", json!([adopting_entry("1")])).await?;
         let status = scene.until_state("web", "Failed").await?;
-        assert!(status.members[0].reason.contains("conflict with \"kubectl\""), "{status:?}");
-        assert_eq!(scene.config_map("a").await?.unwrap()["data"], json!({"text": "0"}));
+        assert!(
+            status.members[0]
+                .reason
+                .contains("conflict with \"kubectl\""),
+            "{status:?}"
+        );
+        assert_eq!(
+            scene.config_map("a").await?.unwrap()["data"],
+            json!({"text": "0"})
+        );
         scene.world.stop().await
     }
 );
@@ -133,9 +170,14 @@ on_both!(
         member["object"]["data"]["old"] = json!("x");
         scene.owner("web", json!([member])).await?;
         scene.until_state("web", "Ready").await?;
-        scene.annotate("web", "configurator.dev/abandon-set", Some("moved")).await?;
+        scene
+            .annotate("web", "configurator.dev/abandon-set", Some("moved"))
+            .await?;
         scene.events("SetAbandoned").await?;
-        assert_eq!(managers(&scene.config_map("a").await?.unwrap()), ["released Apply"]);
+        assert_eq!(
+            managers(&scene.config_map("a").await?.unwrap()),
+            ["released Apply"]
+        );
         scene.owner("other", json!([adopting_entry("2")])).await?;
         scene.until_state("other", "Ready").await?;
         let object = scene.config_map("a").await?.unwrap();

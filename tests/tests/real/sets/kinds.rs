@@ -37,11 +37,15 @@ on_both!(
     a_crd_is_created_before_its_instance_in_one_plan,
     async |scene: Scene| {
         let group = "repaired.example";
-        scene.configure(|object| grant(object, group, &["get", "apply", "delete", "watch"])).await?;
+        scene
+            .configure(|object| grant(object, group, &["get", "apply", "delete", "watch"]))
+            .await?;
         scene.owner("web", parts(group)).await?;
         scene.until_state("web", "Ready").await?;
         let version = format!("{group}/v1beta1");
-        scene.patch_externally(&version, "Part", "part", json!({"spec": {"size": 2}})).await?;
+        scene
+            .patch_externally(&version, "Part", "part", json!({"spec": {"size": 2}}))
+            .await?;
         scene
             .world
             .until("the size is repaired", || async {
@@ -58,7 +62,9 @@ on_both!(
     permissions_for_a_kind_that_the_set_defines_are_checked_first,
     async |scene: Scene| {
         let group = "checked.example";
-        scene.configure(|object| grant(object, group, &["get", "apply", "watch"])).await?;
+        scene
+            .configure(|object| grant(object, group, &["get", "apply", "watch"]))
+            .await?;
         scene.owner("web", parts(group)).await?;
         let failure = scene.failure("web").await?;
         assert!(failure.contains(r#"{apiGroups: ["checked.example"], resources: ["parts"], verbs: [delete], namespaces: "#), "{failure}");
@@ -83,19 +89,28 @@ on_both!(
     an_absent_kind_fails_its_entry_and_is_skipped_by_a_prune,
     async |scene: Scene| {
         let group = "gone.example";
-        scene.configure(|object| grant(object, group, &["get", "apply", "delete", "watch"])).await?;
+        scene
+            .configure(|object| grant(object, group, &["get", "apply", "delete", "watch"]))
+            .await?;
         let parts = parts(group);
         let definition = &parts[2]["object"];
         scene.world.apply(definition).await?;
         scene.owner("web", json!([parts[0], parts[1]])).await?;
         scene.until_state("web", "Ready").await?;
-        let definitions = scene.world.objects("apiextensions.k8s.io/v1", "CustomResourceDefinition", "").await?;
-        definitions.delete(&format!("parts.{group}"), &DeleteParams::default()).await?;
+        let definitions = scene
+            .world
+            .objects("apiextensions.k8s.io/v1", "CustomResourceDefinition", "")
+            .await?;
+        definitions
+            .delete(&format!("parts.{group}"), &DeleteParams::default())
+            .await?;
         let reason = "the API server does not serve the kind of Part.gone.example";
         scene.until_reason("web", reason).await?;
         scene.world.apply(definition).await?;
         scene.until_state("web", "Ready").await?;
-        definitions.delete(&format!("parts.{group}"), &DeleteParams::default()).await?;
+        definitions
+            .delete(&format!("parts.{group}"), &DeleteParams::default())
+            .await?;
         scene.until_reason("web", reason).await?;
         scene.owner("web", json!([parts[1]])).await?;
         let status = scene.until_state("web", "Ready").await?;
@@ -121,10 +136,14 @@ on_both!(
             });
             scene.world.apply(&definition).await?;
         }
-        scene.configure(|object| grant(object, group, &["get", "apply", "delete", "watch"])).await?;
+        scene
+            .configure(|object| grant(object, group, &["get", "apply", "delete", "watch"]))
+            .await?;
         let version = format!("{group}/v1alpha1");
         let part = json!({"name": "part", "object": {"apiVersion": version, "kind": "Part", "metadata": {"name": "part"}}});
-        scene.apply_until_ready(json!([part, entry("a", "1")])).await?;
+        scene
+            .apply_until_ready(json!([part, entry("a", "1")]))
+            .await?;
         scene.owner("web", json!([entry("a", "1")])).await?;
         // A real garbage collector takes up to 30 seconds to discover a new kind and complete the deletion.
         scene
@@ -143,18 +162,32 @@ on_both!(
     the_deletion_of_a_kind_is_noticed_without_a_watch,
     async |scene: Scene| {
         let group = "unwatched.example";
-        scene.configure(|object| {
-            grant(object, group, &["get", "apply", "delete", "watch"]);
-            // The ConfigMap gets the only watch.
-            object["spec"]["sets"]["maxWatches"] = json!(1);
-            object["spec"]["sets"]["pollInterval"] = json!("1s");
-        }).await?;
+        scene
+            .configure(|object| {
+                grant(object, group, &["get", "apply", "delete", "watch"]);
+                // The ConfigMap gets the only watch.
+                object["spec"]["sets"]["maxWatches"] = json!(1);
+                object["spec"]["sets"]["pollInterval"] = json!("1s");
+            })
+            .await?;
         let parts = parts(group);
         scene.world.apply(&parts[2]["object"]).await?;
-        scene.apply_until_ready(json!([entry("a", "1"), parts[0]])).await?;
-        let definitions = scene.world.objects("apiextensions.k8s.io/v1", "CustomResourceDefinition", "").await?;
-        definitions.delete(&format!("parts.{group}"), &DeleteParams::default()).await?;
-        scene.until_reason("web", "the API server does not serve the kind of Part.unwatched.example").await?;
+        scene
+            .apply_until_ready(json!([entry("a", "1"), parts[0]]))
+            .await?;
+        let definitions = scene
+            .world
+            .objects("apiextensions.k8s.io/v1", "CustomResourceDefinition", "")
+            .await?;
+        definitions
+            .delete(&format!("parts.{group}"), &DeleteParams::default())
+            .await?;
+        scene
+            .until_reason(
+                "web",
+                "the API server does not serve the kind of Part.unwatched.example",
+            )
+            .await?;
         scene.world.stop().await
     }
 );

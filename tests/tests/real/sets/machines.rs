@@ -80,19 +80,29 @@ on_both!(
         declare_creating_machine(&scene, Some("root")).await?;
         let mut gated = gated_entry("a", "no");
         gated["ignore"] = json!([".data.text"]);
-        scene.owner("web", json!([gated, entry_after("b", "1", &["a"])])).await?;
-        scene.until_reason("web", "object.data.text == 'ready'").await?;
+        scene
+            .owner("web", json!([gated, entry_after("b", "1", &["a"])]))
+            .await?;
+        scene
+            .until_reason("web", "object.data.text == 'ready'")
+            .await?;
         until_phase(&scene, "web", "Creating").await?;
         assert!(scene.config_map("b").await?.is_none());
-        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "ready"}})).await?;
+        scene
+            .patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "ready"}}))
+            .await?;
         until_phase(&scene, "web", "Running").await?;
         scene.until_state("web", "Ready").await?;
-        scene.patch_externally("v1", "ConfigMap", "b", json!({"data": {"text": "mine"}})).await?;
+        scene
+            .patch_externally("v1", "ConfigMap", "b", json!({"data": {"text": "mine"}}))
+            .await?;
         scene.events("DriftRepaired").await?;
         assert_eq!(scene.config_map("b").await?.unwrap()["data"]["text"], "1");
         // Changes of the owner also apply in this phase, even after a restart.
         let scene = scene.restart().await?;
-        scene.owner("web", json!([entry("c", "1"), entry("b", "2")])).await?;
+        scene
+            .owner("web", json!([entry("c", "1"), entry("b", "2")]))
+            .await?;
         scene.until_gone("a").await?;
         scene.until_state("web", "Ready").await?;
         // The members do not depend on one another, so the host writes them in any order.
@@ -111,10 +121,14 @@ on_both!(
     without_an_upkeep_drift_is_reported_but_not_repaired,
     async |scene: Scene| {
         declare_creating_machine(&scene, None).await?;
-        scene.owner("web", json!([entry("a", "1"), entry("b", "1")])).await?;
+        scene
+            .owner("web", json!([entry("a", "1"), entry("b", "1")]))
+            .await?;
         until_phase(&scene, "web", "Running").await?;
         scene.until_state("web", "Ready").await?;
-        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}})).await?;
+        scene
+            .patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "mine"}}))
+            .await?;
         scene.until_state("web", "Drifted").await?;
         let messages = scene.events("Drifted").await?;
         let expected = format!(
@@ -122,8 +136,13 @@ on_both!(
             scene.name
         );
         assert_eq!(messages, [expected]);
-        assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "mine");
-        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "1"}})).await?;
+        assert_eq!(
+            scene.config_map("a").await?.unwrap()["data"]["text"],
+            "mine"
+        );
+        scene
+            .patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "1"}}))
+            .await?;
         scene.until_state("web", "Ready").await?;
         assert_eq!(scene.events("Drifted").await?.len(), 1);
         scene.world.stop().await
@@ -135,11 +154,20 @@ on_both!(
     a_changed_owner_replaces_a_set_that_is_never_ready,
     async |scene: Scene| {
         declare_creating_machine(&scene, None).await?;
-        scene.owner("web", json!([gated_entry("a", "no"), entry("b", "1")])).await?;
-        scene.until_reason("web", "object.data.text == 'ready'").await?;
-        scene.owner("web", json!([gated_entry("a", "ready"), entry("b", "1")])).await?;
+        scene
+            .owner("web", json!([gated_entry("a", "no"), entry("b", "1")]))
+            .await?;
+        scene
+            .until_reason("web", "object.data.text == 'ready'")
+            .await?;
+        scene
+            .owner("web", json!([gated_entry("a", "ready"), entry("b", "1")]))
+            .await?;
         until_phase(&scene, "web", "Running").await?;
-        assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "ready");
+        assert_eq!(
+            scene.config_map("a").await?.unwrap()["data"]["text"],
+            "ready"
+        );
         scene.world.stop().await
     }
 );
@@ -151,10 +179,16 @@ on_both!(
         declare_creating_machine(&scene, None).await?;
         let mut gated = gated_entry("a", "no");
         gated["ignore"] = json!([".data.text"]);
-        scene.owner("web", json!([gated, entry_after("b", "1", &["a"])])).await?;
-        scene.until_reason("web", "object.data.text == 'ready'").await?;
+        scene
+            .owner("web", json!([gated, entry_after("b", "1", &["a"])]))
+            .await?;
+        scene
+            .until_reason("web", "object.data.text == 'ready'")
+            .await?;
         let scene = scene.restart().await?;
-        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "ready"}})).await?;
+        scene
+            .patch_externally("v1", "ConfigMap", "a", json!({"data": {"text": "ready"}}))
+            .await?;
         until_phase(&scene, "web", "Running").await?;
         assert_eq!(scene.members().await?, ["a", "b"]);
         scene.world.stop().await
@@ -177,9 +211,13 @@ on_both!(
         declare(&scene, phases, json!({"Creating": script})).await?;
         scene.owner("web", json!([gated_entry("a", "no")])).await?;
         until_phase(&scene, "web", "Broken").await?;
-        scene.until_reason("web", "object.data.text == 'ready'").await?;
+        scene
+            .until_reason("web", "object.data.text == 'ready'")
+            .await?;
         // The upkeep of the phase continues to reconcile the set.
-        scene.owner("web", json!([gated_entry("a", "ready")])).await?;
+        scene
+            .owner("web", json!([gated_entry("a", "ready")]))
+            .await?;
         scene.until_state("web", "Ready").await?;
         scene.world.stop().await
     }
@@ -195,7 +233,10 @@ on_both!(
     /// Among serial nodes, the later one replaces the set. Among parallel nodes, only one may return a set.
     a_serial_node_replaces_the_set_and_a_parallel_node_cannot,
     async |scene: Scene| {
-        let ends = [json!({"name": "Running", "stable": true}), json!({"name": "Broken", "stable": true})];
+        let ends = [
+            json!({"name": "Running", "stable": true}),
+            json!({"name": "Broken", "stable": true}),
+        ];
         let serial = json!({
             "name": "Creating", "serial": [node_with_set("first", "x"), node_with_set("second", "y")],
             "onDone": "Running", "onError": "Broken",
@@ -212,7 +253,8 @@ on_both!(
         scene.owner("shop", json!([])).await?;
         until_phase(&scene, "shop", "Broken").await?;
         let messages = scene.events("StepEnded").await?;
-        let is_expected = |message: &String| message.contains("has returned the set of the object, and the node");
+        let is_expected =
+            |message: &String| message.contains("has returned the set of the object, and the node");
         assert!(messages.iter().any(is_expected), "{messages:?}");
         scene.world.stop().await
     }
@@ -236,7 +278,12 @@ on_both!(
         scene.owner("web", json!([])).await?;
         until_phase(&scene, "web", "Broken").await?;
         let messages = scene.events("StepEnded").await?;
-        assert!(messages.iter().any(|message| message.contains("not valid in a node with `once`")), "{messages:?}");
+        assert!(
+            messages
+                .iter()
+                .any(|message| message.contains("not valid in a node with `once`")),
+            "{messages:?}"
+        );
         assert_eq!(scene.members().await?, [""; 0]);
         scene.world.stop().await
     }

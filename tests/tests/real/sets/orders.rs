@@ -32,8 +32,15 @@ on_both!(
     /// Independent entries do not wait for one another. With a concurrency of 1, the host writes them in order.
     input_order_breaks_ties_between_independent_entries,
     async |scene: Scene| {
-        scene.configure(|object| object["spec"]["concurrency"] = json!(1)).await?;
-        let set = json!([entry("c", "1"), entry_awaiting_mark("b", "1"), entry("a", "1"), entry_after("d", "1", &["b"])]);
+        scene
+            .configure(|object| object["spec"]["concurrency"] = json!(1))
+            .await?;
+        let set = json!([
+            entry("c", "1"),
+            entry_awaiting_mark("b", "1"),
+            entry("a", "1"),
+            entry_after("d", "1", &["b"])
+        ]);
         scene.owner("web", set).await?;
         scene.until_reason("web", "waits for b: ").await?;
         assert_eq!(scene.members().await?, ["c", "b", "a"]);
@@ -66,8 +73,12 @@ on_both!(
     /// With a concurrency of 1, a second owner becomes ready while the first one waits.
     a_waiting_set_holds_no_concurrency_slot,
     async |scene: Scene| {
-        scene.configure(|object| object["spec"]["concurrency"] = json!(1)).await?;
-        scene.owner("first", json!([entry_awaiting_mark("a", "1")])).await?;
+        scene
+            .configure(|object| object["spec"]["concurrency"] = json!(1))
+            .await?;
+        scene
+            .owner("first", json!([entry_awaiting_mark("a", "1")]))
+            .await?;
         scene.until_reason("first", "object.data.mark").await?;
         scene.owner("second", json!([entry("b", "1")])).await?;
         scene.until_state("second", "Ready").await?;
@@ -81,15 +92,21 @@ on_both!(
     /// Creation, update and deletion each have their own order.
     creation_update_and_deletion_follow_their_own_orders,
     async |scene: Scene| {
-        let set = |text: &str| json!({
-            "entries": [entry_awaiting_mark("a", text), entry_awaiting_mark("b", text)],
-            "provision": [["a"], ["b"]], "update": [["b"], ["a"]], "terminate": [["a"], ["b"]],
-        });
+        let set = |text: &str| {
+            json!({
+                "entries": [entry_awaiting_mark("a", text), entry_awaiting_mark("b", text)],
+                "provision": [["a"], ["b"]], "update": [["b"], ["a"]], "terminate": [["a"], ["b"]],
+            })
+        };
         scene.owner_of_set("web", set("1")).await?;
         scene.until_reason("web", "waits for a: ").await?;
         assert!(scene.config_map("b").await?.is_none());
         mark(&scene, "a", "1").await?;
-        scene.until_status("web", "b is created", |status| status.ready == 1 && status.waiting_for.contains("/b:")).await?;
+        scene
+            .until_status("web", "b is created", |status| {
+                status.ready == 1 && status.waiting_for.contains("/b:")
+            })
+            .await?;
         mark(&scene, "b", "1").await?;
         scene.until_state("web", "Ready").await?;
 
@@ -98,13 +115,19 @@ on_both!(
         assert_eq!(scene.config_map("b").await?.unwrap()["data"]["text"], "2");
         assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "1");
         mark(&scene, "b", "2").await?;
-        scene.until_status("web", "a is changed", |status| status.waiting_for.contains("/a:")).await?;
+        scene
+            .until_status("web", "a is changed", |status| {
+                status.waiting_for.contains("/a:")
+            })
+            .await?;
         mark(&scene, "a", "2").await?;
         scene.until_state("web", "Ready").await?;
 
         scene.hold("a", true).await?;
         scene.delete_owner("web").await?;
-        scene.until_reason("web", "waits for the deletion of ").await?;
+        scene
+            .until_reason("web", "waits for the deletion of ")
+            .await?;
         assert!(is_terminating(&scene, "a").await? && !is_terminating(&scene, "b").await?);
         scene.hold("a", false).await?;
         scene.until_gone("web").await?;
@@ -116,12 +139,23 @@ on_both!(
     /// A member that another client is deleting blocks the members that follow it in the deletion order.
     a_terminating_member_blocks_later_deletions,
     async |scene: Scene| {
-        scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"]), entry("c", "1")])).await?;
+        scene
+            .owner(
+                "web",
+                json!([
+                    entry("a", "1"),
+                    entry_after("b", "1", &["a"]),
+                    entry("c", "1")
+                ]),
+            )
+            .await?;
         scene.until_state("web", "Ready").await?;
         scene.hold("b", true).await?;
         let api = scene.api("v1", "ConfigMap").await?;
         api.delete("b", &kube::api::DeleteParams::default()).await?;
-        scene.until_status("web", "b is terminating", |status| status.state != "Ready").await?;
+        scene
+            .until_status("web", "b is terminating", |status| status.state != "Ready")
+            .await?;
         scene.delete_owner("web").await?;
         scene.until_gone("c").await?;
         assert!(!is_terminating(&scene, "a").await?);
@@ -136,13 +170,33 @@ on_both!(
     /// Once the current entries are ready, the host deletes the members that a handler no longer returns, and their dependents.
     an_omitted_member_and_its_dependents_are_pruned_last,
     async |scene: Scene| {
-        scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"]), entry("c", "1")])).await?;
+        scene
+            .owner(
+                "web",
+                json!([
+                    entry("a", "1"),
+                    entry_after("b", "1", &["a"]),
+                    entry("c", "1")
+                ]),
+            )
+            .await?;
         scene.until_state("web", "Ready").await?;
-        scene.owner("web", json!([entry("c", "1"), entry_awaiting_mark("d", "1")])).await?;
-        scene.until_status("web", "d is created", |status| status.waiting_for.contains("/d:")).await?;
+        scene
+            .owner(
+                "web",
+                json!([entry("c", "1"), entry_awaiting_mark("d", "1")]),
+            )
+            .await?;
+        scene
+            .until_status("web", "d is created", |status| {
+                status.waiting_for.contains("/d:")
+            })
+            .await?;
         assert!(!is_terminating(&scene, "a").await? && !is_terminating(&scene, "b").await?);
         mark(&scene, "d", "1").await?;
-        scene.until_status("web", "two members", |status| status.objects == 2).await?;
+        scene
+            .until_status("web", "two members", |status| status.objects == 2)
+            .await?;
         assert_eq!(scene.members().await?, ["c", "d"]);
         scene.world.stop().await
     }
@@ -200,17 +254,32 @@ on_both!(
     /// If the host knew the wave of `b` (its position in the deletion order), it would delete `b` before `a`.
     a_member_without_a_known_order_is_deleted_last,
     async |scene: Scene| {
-        scene.owner("web", json!([entry("a", "1"), entry_after("b", "1", &["a"])])).await?;
+        scene
+            .owner(
+                "web",
+                json!([entry("a", "1"), entry_after("b", "1", &["a"])]),
+            )
+            .await?;
         scene.until_state("web", "Ready").await?;
         // The handler returns no set from now on, so nothing restores the wave.
-        scene.configure(|object| object["spec"]["parameters"] = json!({})).await?;
+        scene
+            .configure(|object| object["spec"]["parameters"] = json!({}))
+            .await?;
         let scene = scene.restart().await?;
         let mut set = scene.object_set("web").await?.unwrap();
-        set.spec.members.iter_mut().find(|member| member.name == "b").unwrap().wave = None;
+        set.spec
+            .members
+            .iter_mut()
+            .find(|member| member.name == "b")
+            .unwrap()
+            .wave = None;
         store_sealed(&scene, set).await?;
         scene.hold("a", true).await?;
         scene.delete_owner("web").await?;
-        scene.world.until("a is being deleted", || is_terminating(&scene, "a")).await?;
+        scene
+            .world
+            .until("a is being deleted", || is_terminating(&scene, "a"))
+            .await?;
         assert!(scene.config_map("b").await?.is_some() && !is_terminating(&scene, "b").await?);
         scene.hold("a", false).await?;
         scene.until_gone("web").await?;

@@ -12,13 +12,25 @@ on_both!(
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
         scene.until_state("web", "Ready").await?;
-        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"more": "theirs", "other": "theirs"}})).await?;
+        scene
+            .patch_externally(
+                "v1",
+                "ConfigMap",
+                "a",
+                json!({"data": {"more": "theirs", "other": "theirs"}}),
+            )
+            .await?;
         let mut desired = entry("a", "1");
         desired["object"]["data"]["more"] = json!("ours");
         scene.owner("web", json!([desired])).await?;
         scene.until_state("web", "Failed").await?;
         let failure = scene.failure("web").await?;
-        assert!(failure.contains("meddler") && failure.contains(".data.more") && failure.contains("`on-conflict`"), "{failure}");
+        assert!(
+            failure.contains("meddler")
+                && failure.contains(".data.more")
+                && failure.contains("`on-conflict`"),
+            "{failure}"
+        );
         let text = json!({"text": "1", "more": "theirs", "other": "theirs"});
         assert_eq!(scene.config_map("a").await?.unwrap()["data"], text);
         desired["force"] = json!(true);
@@ -36,7 +48,9 @@ on_both!(
     async |scene: Scene| {
         scene.owner("web", json!([entry("a", "1")])).await?;
         scene.until_state("web", "Ready").await?;
-        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"more": "same"}})).await?;
+        scene
+            .patch_externally("v1", "ConfigMap", "a", json!({"data": {"more": "same"}}))
+            .await?;
         let mut desired = entry("a", "1");
         desired["object"]["data"]["more"] = json!("same");
         scene.owner("web", json!([desired])).await?;
@@ -44,8 +58,12 @@ on_both!(
             .world
             .until("both managers own the field", || async {
                 let object = scene.config_map("a").await?.unwrap();
-                let managers = object["metadata"]["managedFields"].as_array().unwrap().iter();
-                let with_field = managers.filter(|manager| manager["fieldsV1"]["f:data"].get("f:more").is_some());
+                let managers = object["metadata"]["managedFields"]
+                    .as_array()
+                    .unwrap()
+                    .iter();
+                let with_field = managers
+                    .filter(|manager| manager["fieldsV1"]["f:data"].get("f:more").is_some());
                 Ok(with_field.count() == 2)
             })
             .await?;
@@ -56,7 +74,10 @@ on_both!(
                 Ok(scene.config_map("a").await?.unwrap()["data"]["text"] == "2")
             })
             .await?;
-        assert_eq!(scene.config_map("a").await?.unwrap()["data"]["more"], "same");
+        assert_eq!(
+            scene.config_map("a").await?.unwrap()["data"]["more"],
+            "same"
+        );
         scene.world.stop().await
     }
 );
@@ -94,7 +115,14 @@ on_both!(
             "apiGroups": ["", "apps", "rbac.authorization.k8s.io"], "resources": ["services", "statefulsets", "rolebindings"],
             "namespaces": ["*"], "verbs": ["get", "apply", "delete", "watch"],
         });
-        scene.configure(|object| object["spec"]["capabilities"]["kubernetes"].as_array_mut().unwrap().push(rule)).await?;
+        scene
+            .configure(|object| {
+                object["spec"]["capabilities"]["kubernetes"]
+                    .as_array_mut()
+                    .unwrap()
+                    .push(rule)
+            })
+            .await?;
         let labels = json!({"app": "db"});
         let mut entries = json!([
             {"name": "workload", "recreate": true, "readyWhen": "exists", "object": {
@@ -115,14 +143,21 @@ on_both!(
         ]);
         scene.apply_until_ready(entries.clone()).await?;
         let members = scene.object_set("web").await?.unwrap().spec.members;
-        let old_uids: Vec<Value> = members.into_iter().map(|member| json!(member.uid.unwrap())).collect();
+        let old_uids: Vec<Value> = members
+            .into_iter()
+            .map(|member| json!(member.uid.unwrap()))
+            .collect();
         entries[0]["object"]["spec"]["serviceName"] = json!("new");
         entries[1]["object"]["roleRef"]["name"] = json!("new");
         entries[2]["object"]["spec"]["clusterIP"] = json!("None");
         scene.owner("web", entries).await?;
         for (kind, pointer, value) in [
             (("apps/v1", "StatefulSet"), "/spec/serviceName", "new"),
-            (("rbac.authorization.k8s.io/v1", "RoleBinding"), "/roleRef/name", "new"),
+            (
+                ("rbac.authorization.k8s.io/v1", "RoleBinding"),
+                "/roleRef/name",
+                "new",
+            ),
             (("v1", "Service"), "/spec/clusterIP", "None"),
         ] {
             let object = scene.until_field(kind, "db", pointer, json!(value)).await?;
@@ -137,11 +172,16 @@ on_both!(
     /// The host does not delete an object that another client has created in place of a member.
     an_object_that_replaced_a_member_is_not_deleted,
     async |scene: Scene| {
-        scene.owner("web", json!([entry("a", "1"), entry("b", "1")])).await?;
+        scene
+            .owner("web", json!([entry("a", "1"), entry("b", "1")]))
+            .await?;
         scene.until_state("web", "Ready").await?;
         scene.suspend("web", true).await?;
         // The copy has the set's label, but not the annotations that prove membership.
-        replace(&scene, "a", |object| object["metadata"]["annotations"] = json!(null)).await?;
+        replace(&scene, "a", |object| {
+            object["metadata"]["annotations"] = json!(null)
+        })
+        .await?;
         scene.owner("web", json!([entry("b", "1")])).await?;
         scene.suspend("web", false).await?;
         scene
@@ -161,11 +201,16 @@ on_both!(
     /// Another client replaces the member while the request to delete it is in flight.
     a_deletion_has_a_uid_precondition,
     async |scene: Scene| {
-        let (scene, deletions) = scene.with_gate(KubernetesVerb::Delete, GateMode::Held).await?;
+        let (scene, deletions) = scene
+            .with_gate(KubernetesVerb::Delete, GateMode::Held)
+            .await?;
         scene.apply_until_ready(json!([entry("a", "1")])).await?;
         scene.delete_owner("web").await?;
         deletions.arrivals(1).await;
-        replace(&scene, "a", |object| object["metadata"] = json!({"name": "a"})).await?;
+        replace(&scene, "a", |object| {
+            object["metadata"] = json!({"name": "a"})
+        })
+        .await?;
         let replacement = scene.config_map("a").await?.unwrap();
         deletions.set(GateMode::Open);
         scene.until_gone("web").await?;
@@ -178,14 +223,22 @@ on_both!(
     /// The object keeps its uid, but loses its proof of membership while the request to delete it is in flight.
     a_prune_has_a_resource_version_precondition,
     async |scene: Scene| {
-        let (scene, deletions) = scene.with_gate(KubernetesVerb::Delete, GateMode::Held).await?;
-        scene.apply_until_ready(json!([entry("a", "1"), entry("b", "1")])).await?;
+        let (scene, deletions) = scene
+            .with_gate(KubernetesVerb::Delete, GateMode::Held)
+            .await?;
+        scene
+            .apply_until_ready(json!([entry("a", "1"), entry("b", "1")]))
+            .await?;
         scene.owner("web", json!([entry("b", "1")])).await?;
         deletions.arrivals(1).await;
         scene.annotate("a", "configurator.dev/nonce", None).await?;
         let changed = scene.config_map("a").await?.unwrap();
         deletions.set(GateMode::Open);
-        scene.until_status("web", "the member is forgotten", |status| status.objects == 1).await?;
+        scene
+            .until_status("web", "the member is forgotten", |status| {
+                status.objects == 1
+            })
+            .await?;
         assert_eq!(scene.config_map("a").await?, Some(changed));
         scene.world.stop().await
     }
@@ -200,18 +253,28 @@ on_both!(
         scene.until_state("web", "Ready").await?;
         scene.suspend("web", true).await?;
         let first = replace(&scene, "a", |_| ()).await?;
-        let second = replace(&scene, "b", |object| object["data"]["text"] = json!("older")).await?;
+        let second = replace(&scene, "b", |object| {
+            object["data"]["text"] = json!("older")
+        })
+        .await?;
         scene.suspend("web", false).await?;
         scene
             .world
             .until("the members are repaired and recorded", || async {
                 let set = scene.object_set("web").await?.unwrap();
-                let members = set.spec.members.iter().filter_map(|member| member.uid.clone());
+                let members = set
+                    .spec
+                    .members
+                    .iter()
+                    .filter_map(|member| member.uid.clone());
                 let mut uids: Vec<String> = members.collect();
                 uids.sort();
                 let mut restored = vec![first.clone(), second.clone()];
                 restored.sort();
-                Ok(uids == restored && scene.config_map("b").await?.unwrap()["data"]["text"] == "1")
+                Ok(
+                    uids == restored
+                        && scene.config_map("b").await?.unwrap()["data"]["text"] == "1",
+                )
             })
             .await?;
         scene.until_state("web", "Ready").await?;

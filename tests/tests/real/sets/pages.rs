@@ -19,9 +19,15 @@ on_both!(
     a_large_set_has_several_pages,
     async |mut scene: Scene| {
         scene.world.wait_timeout = WAIT_TIMEOUT;
-        scene.configure(|object| object["spec"]["sets"] = json!({"maxPrunePercent": 100})).await?;
+        scene
+            .configure(|object| object["spec"]["sets"] = json!({"maxPrunePercent": 100}))
+            .await?;
         scene.owner("web", entries(0, ENTRIES)).await?;
-        scene.until_status("web", "all are ready", |status| status.ready as usize == ENTRIES).await?;
+        scene
+            .until_status("web", "all are ready", |status| {
+                status.ready as usize == ENTRIES
+            })
+            .await?;
         assert_eq!(pages(&scene).await?, [500, ENTRIES - 500]);
         let scene = scene.restart().await?;
         // Replace most members of the first page.
@@ -49,17 +55,31 @@ on_both!(
     async |mut scene: Scene| {
         scene.world.wait_timeout = WAIT_TIMEOUT;
         scene.owner("web", entries(0, ENTRIES)).await?;
-        scene.until_status("web", "all are ready", |status| status.ready as usize == ENTRIES).await?;
+        scene
+            .until_status("web", "all are ready", |status| {
+                status.ready as usize == ENTRIES
+            })
+            .await?;
         let name = scene.object_set("web").await?.unwrap().name_any();
         let second = format!("{name}-1");
         let no_finalizers = json!({"metadata": {"finalizers": null}});
-        scene.patch_externally("configurator.dev/v1alpha1", "ObjectSet", &second, no_finalizers).await?;
+        scene
+            .patch_externally(
+                "configurator.dev/v1alpha1",
+                "ObjectSet",
+                &second,
+                no_finalizers,
+            )
+            .await?;
         let sets = scene.api("configurator.dev/v1alpha1", "ObjectSet").await?;
         sets.delete(&second, &DeleteParams::default()).await?;
         let scene = scene.restart().await?;
         scene.owner("web", entries(0, 1)).await?;
         let failure = scene.failure("web").await?;
-        assert!(failure.contains(&format!("{second} is missing")), "{failure}");
+        assert!(
+            failure.contains(&format!("{second} is missing")),
+            "{failure}"
+        );
         assert_eq!(scene.members().await?.len(), ENTRIES);
         scene.world.stop().await
     }
@@ -69,10 +89,15 @@ on_both!(
     /// The host refuses the whole set if the set is larger than its Configurator allows.
     a_set_of_too_many_entries_is_refused,
     async |scene: Scene| {
-        scene.configure(|object| object["spec"]["sets"] = json!({"maxEntries": 2})).await?;
+        scene
+            .configure(|object| object["spec"]["sets"] = json!({"maxEntries": 2}))
+            .await?;
         scene.owner("web", entries(0, 3)).await?;
         let failure = scene.failure("web").await?;
-        assert!(failure.ends_with("the set has 3 entries; spec.sets.maxEntries allows 2"), "{failure}");
+        assert!(
+            failure.ends_with("the set has 3 entries; spec.sets.maxEntries allows 2"),
+            "{failure}"
+        );
         assert_eq!(scene.members().await?, [""; 0]);
         scene.world.stop().await
     }
@@ -84,10 +109,15 @@ on_both!(
     async |scene: Scene| {
         let template = entry("part-{number}", "1")["object"].to_string();
         let script = json!({"desiredCopies": {"template": template, "countAt": "/data/set"}});
-        scene.configure(|object| object["spec"]["parameters"]["root"] = script).await?;
+        scene
+            .configure(|object| object["spec"]["parameters"]["root"] = script)
+            .await?;
         scene.owner_of_set("web", json!(20_000)).await?;
         let failure = scene.failure("web").await?;
-        assert!(failure.contains("limits.outputSize allows 1048576"), "{failure}");
+        assert!(
+            failure.contains("limits.outputSize allows 1048576"),
+            "{failure}"
+        );
         assert_eq!(scene.members().await?, [""; 0]);
         assert_eq!(pages(&scene).await?, [0; 0]);
         scene.world.stop().await

@@ -65,7 +65,12 @@ on_both!(
     async |scene: Scene| {
         let mut member = entry("a", "{event}");
         member["readyWhen"] = json!("false");
-        let scripts = [script_with_entry(member), json!({"againAfterMs": 1000}), json!({"stop": true}), script_with_entry(entry("skipped", "1"))];
+        let scripts = [
+            script_with_entry(member),
+            json!({"againAfterMs": 1000}),
+            json!({"stop": true}),
+            script_with_entry(entry("skipped", "1")),
+        ];
         configure(&scene, &scripts).await?;
         scene.owner("web", json!([])).await?;
         until_text(&scene, "a", "WatchEvent::Resync").await?;

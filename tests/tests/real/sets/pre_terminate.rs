@@ -34,16 +34,30 @@ on_both!(
         assert!(!serde_json::to_string(&stored)?.contains("secretive"));
 
         scene.delete_owner("web").await?;
-        scene.until_status("web", "the backup is awaited", |status| status.waiting_for.contains("\"backup\"")).await?;
+        scene
+            .until_status("web", "the backup is awaited", |status| {
+                status.waiting_for.contains("\"backup\"")
+            })
+            .await?;
         let sent = scene.config_map("backup").await?.unwrap();
         let scene = scene.restart().await?;
         assert_eq!(scene.members().await?, ["a"]);
         assert!(scene.config_map("farewell").await?.is_none());
         // The host did not send the request again.
         let backup = scene.config_map("backup").await?.unwrap();
-        assert_eq!(backup["metadata"]["resourceVersion"], sent["metadata"]["resourceVersion"]);
+        assert_eq!(
+            backup["metadata"]["resourceVersion"],
+            sent["metadata"]["resourceVersion"]
+        );
 
-        scene.patch_externally("v1", "ConfigMap", "backup", json!({"data": {"state": "done"}})).await?;
+        scene
+            .patch_externally(
+                "v1",
+                "ConfigMap",
+                "backup",
+                json!({"data": {"state": "done"}}),
+            )
+            .await?;
         scene.until_gone("web").await?;
         assert_eq!(scene.members().await?, [""; 0]);
         assert!(scene.config_map("farewell").await?.is_some());
@@ -64,11 +78,17 @@ on_both!(
         scene.owner_of_set("web", set).await?;
         scene.until_state("web", "Ready").await?;
         scene.delete_owner("web").await?;
-        scene.until_status("web", "the failure", |status| {
-            status.waiting_for.starts_with("the request \"ask\" of `pre-terminate` has failed: ")
-        }).await?;
+        scene
+            .until_status("web", "the failure", |status| {
+                status
+                    .waiting_for
+                    .starts_with("the request \"ask\" of `pre-terminate` has failed: ")
+            })
+            .await?;
         assert_eq!(scene.members().await?, ["a"]);
-        scene.annotate("web", "configurator.dev/skip-pre-terminate", Some("true")).await?;
+        scene
+            .annotate("web", "configurator.dev/skip-pre-terminate", Some("true"))
+            .await?;
         scene.until_gone("web").await?;
         assert_eq!(scene.members().await?, [""; 0]);
         scene.world.stop().await
@@ -85,14 +105,27 @@ on_both!(
         }});
         scene.world.apply(&json!({"apiVersion": "sets.example/v1", "kind": "Thing", "metadata": {"namespace": scene.name, "name": "last"}})).await?;
         scene.set_status("sets.example/v1", "Thing", "last", json!({"conditions": [{"type": "Stalled", "status": "True", "message": "no room"}]})).await?;
-        scene.owner_of_set("web", json!({"entries": [entry("a", "1")], "preTerminate": [backup]})).await?;
+        scene
+            .owner_of_set(
+                "web",
+                json!({"entries": [entry("a", "1")], "preTerminate": [backup]}),
+            )
+            .await?;
         scene.until_state("web", "Ready").await?;
         scene.delete_owner("web").await?;
         let failure = scene.failure("web").await?;
-        for part in ["request \"backup\"", "object \"last\"", "no room", "delete that object", "skip-pre-terminate=true"] {
+        for part in [
+            "request \"backup\"",
+            "object \"last\"",
+            "no room",
+            "delete that object",
+            "skip-pre-terminate=true",
+        ] {
             assert!(failure.contains(part), "{failure}");
         }
-        scene.annotate("web", "configurator.dev/skip-pre-terminate", Some("true")).await?;
+        scene
+            .annotate("web", "configurator.dev/skip-pre-terminate", Some("true"))
+            .await?;
         scene.until_gone("web").await?;
         scene.world.stop().await
     }
@@ -134,7 +167,10 @@ on_both!(
         let set = json!({"entries": [entry("a", "1")], "preTerminate": [put]});
         scene.owner_of_set("web", set).await?;
         let failure = scene.failure("web").await?;
-        assert!(failure.contains("request \"note\" of `pre-terminate`"), "{failure}");
+        assert!(
+            failure.contains("request \"note\" of `pre-terminate`"),
+            "{failure}"
+        );
         assert!(scene.config_map("a").await?.is_none());
         scene.world.stop().await
     }

@@ -10,11 +10,22 @@ on_both!(
     async |scene: Scene| {
         scene.apply_until_ready(json!([entry("b", "1")])).await?;
         let before = scene.config_map("b").await?;
-        scene.owner("web", json!([entry("a", "1"), entry("b", "1"), entry("c", "1")])).await?;
-        scene.until_status("web", "three members", |status| status.ready == 3).await?;
+        scene
+            .owner(
+                "web",
+                json!([entry("a", "1"), entry("b", "1"), entry("c", "1")]),
+            )
+            .await?;
+        scene
+            .until_status("web", "three members", |status| status.ready == 3)
+            .await?;
         assert_eq!(scene.members().await?.len(), 3);
-        scene.owner("web", json!([entry("c", "1"), entry("b", "1")])).await?;
-        let status = scene.until_status("web", "two members", |status| status.objects == 2).await?;
+        scene
+            .owner("web", json!([entry("c", "1"), entry("b", "1")]))
+            .await?;
+        let status = scene
+            .until_status("web", "two members", |status| status.objects == 2)
+            .await?;
         assert_eq!(status.state, "Ready");
         assert_eq!(scene.members().await?, ["b", "c"]);
         assert_eq!(scene.config_map("b").await?, before);
@@ -31,12 +42,17 @@ on_both!(
         scene.owner("web", json!([a, entry("b", "1")])).await?;
         scene.until_state("web", "Ready").await?;
         scene.owner("web", json!([entry("b", "1")])).await?;
-        scene.until_status("web", "one member", |status| status.objects == 1).await?;
+        scene
+            .until_status("web", "one member", |status| status.objects == 1)
+            .await?;
         let kept = scene.config_map("a").await?.unwrap();
         assert_eq!(kept["data"], json!({"text": "1"}));
         assert_eq!(kept["metadata"]["labels"], serde_json::Value::Null);
         let annotations = kept["metadata"]["annotations"].as_object().unwrap();
-        assert_eq!(Vec::from_iter(annotations.keys()), ["configurator.dev/released"]);
+        assert_eq!(
+            Vec::from_iter(annotations.keys()),
+            ["configurator.dev/released"]
+        );
         scene.world.stop().await
     }
 );
@@ -52,13 +68,27 @@ on_both!(
         scene.owner("web", json!([entry("a", "1")])).await?;
         let status = scene.until_state("web", "Unconfirmed").await?;
         assert!(status.waiting_for.contains("5 of 6 members"), "{status:?}");
-        assert_eq!(scene.world.metric_sum("configurator_set_prunes_refused_total", ""), 1);
-        let (_, change) = status.waiting_for.split_once("configurator.dev/confirm-prune: ").unwrap();
+        assert_eq!(
+            scene
+                .world
+                .metric_sum("configurator_set_prunes_refused_total", ""),
+            1
+        );
+        let (_, change) = status
+            .waiting_for
+            .split_once("configurator.dev/confirm-prune: ")
+            .unwrap();
         let change = change.trim_matches('"').to_owned();
         // A confirmation applies to only one specific change.
         scene.owner("web", json!(entries)).await?;
-        scene.until_status("web", "six members", |status| status.ready == 6).await?;
-        let confirm = async || scene.annotate("web", "configurator.dev/confirm-prune", Some(&change)).await;
+        scene
+            .until_status("web", "six members", |status| status.ready == 6)
+            .await?;
+        let confirm = async || {
+            scene
+                .annotate("web", "configurator.dev/confirm-prune", Some(&change))
+                .await
+        };
         confirm().await?;
         scene.owner("web", json!([entry("b", "1")])).await?;
         scene.until_state("web", "Unconfirmed").await?;

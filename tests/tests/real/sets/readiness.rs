@@ -10,18 +10,40 @@ on_both!(
     async |scene: Scene| {
         let mut a = entry("a", "1");
         a["readyWhen"] = json!("object.data.done == 'yes'");
-        scene.owner("web", json!([a, entry_after("b", "1", &["a"])])).await?;
+        scene
+            .owner("web", json!([a, entry_after("b", "1", &["a"])]))
+            .await?;
         let status = scene.until_reason("web", "waits for a: ").await?;
         assert_eq!((status.state.as_str(), status.ready), ("Progressing", 0));
-        assert!(status.waiting_for.contains("object.data.done == 'yes'"), "{status:?}");
-        let members = |state: &str| scene.world.metric_sum("configurator_set_members", &format!("state=\"{state}\""));
-        assert_eq!((members("ready"), members("waiting"), members("blocked")), (0, 1, 1));
-        let sets = |state: &str| scene.world.metric_sum("configurator_sets{", &format!("state=\"{state}\""));
+        assert!(
+            status.waiting_for.contains("object.data.done == 'yes'"),
+            "{status:?}"
+        );
+        let members = |state: &str| {
+            scene
+                .world
+                .metric_sum("configurator_set_members", &format!("state=\"{state}\""))
+        };
+        assert_eq!(
+            (members("ready"), members("waiting"), members("blocked")),
+            (0, 1, 1)
+        );
+        let sets = |state: &str| {
+            scene
+                .world
+                .metric_sum("configurator_sets{", &format!("state=\"{state}\""))
+        };
         assert_eq!((sets("Progressing"), sets("Ready")), (1, 0));
         assert!(scene.config_map("b").await?.is_none());
-        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"done": "no"}})).await?;
-        scene.until_reason("web", "object.data.done == 'yes' is false").await?;
-        scene.patch_externally("v1", "ConfigMap", "a", json!({"data": {"done": "yes"}})).await?;
+        scene
+            .patch_externally("v1", "ConfigMap", "a", json!({"data": {"done": "no"}}))
+            .await?;
+        scene
+            .until_reason("web", "object.data.done == 'yes' is false")
+            .await?;
+        scene
+            .patch_externally("v1", "ConfigMap", "a", json!({"data": {"done": "yes"}}))
+            .await?;
         scene.until_state("web", "Ready").await?;
         assert_eq!((sets("Progressing"), sets("Ready")), (0, 1));
         scene.world.stop().await
@@ -116,7 +138,9 @@ on_both!(
         }});
         let mut entries = json!([deployment, entry_after("b", "1", &["web"])]);
         scene.owner("web", entries.clone()).await?;
-        scene.until_reason("web", "waits for web: 0 of 1 replicas are created").await?;
+        scene
+            .until_reason("web", "waits for web: 0 of 1 replicas are created")
+            .await?;
         if has_controller {
             // The cluster has no scheduler, so only a rollout without Pods completes.
             entries[0]["object"]["spec"]["replicas"] = json!(0);
@@ -127,7 +151,9 @@ on_both!(
                 "observedGeneration": 1, "replicas": 1, "updatedReplicas": 1, "readyReplicas": 1, "availableReplicas": 1,
                 "conditions": [{"type": "Available", "status": "True"}],
             });
-            scene.set_status("apps/v1", "Deployment", "web", status).await?;
+            scene
+                .set_status("apps/v1", "Deployment", "web", status)
+                .await?;
         }
         scene.until_state("web", "Ready").await?;
         assert!(scene.config_map("b").await?.is_some());
@@ -141,11 +167,17 @@ on_both!(
     async |scene: Scene| {
         scene.define_things().await?;
         let thing = thing_entry("t", "object.status.ready");
-        scene.owner("web", json!([thing, entry_after("b", "1", &["t"])])).await?;
+        scene
+            .owner("web", json!([thing, entry_after("b", "1", &["t"])]))
+            .await?;
         scene.until_reason("web", "waits for t: ").await?;
         for ready in [true, false, true] {
-            scene.set_status("sets.example/v1", "Thing", "t", json!({"ready": ready})).await?;
-            scene.until_state("web", if ready { "Ready" } else { "Progressing" }).await?;
+            scene
+                .set_status("sets.example/v1", "Thing", "t", json!({"ready": ready}))
+                .await?;
+            scene
+                .until_state("web", if ready { "Ready" } else { "Progressing" })
+                .await?;
         }
         assert!(scene.config_map("b").await?.is_some());
         scene.world.stop().await
@@ -157,20 +189,30 @@ on_both!(
     a_stale_status_is_ignored,
     async |scene: Scene| {
         scene.define_things().await?;
-        let thing = |size: u32| json!({"name": "t", "object": {
-            "apiVersion": "sets.example/v1", "kind": "Thing", "metadata": {"name": "t"}, "spec": {"size": size},
-        }});
-        let ready = |generation: u32| json!({
-            "observedGeneration": generation, "conditions": [{"type": "Ready", "status": "True"}],
-        });
+        let thing = |size: u32| {
+            json!({"name": "t", "object": {
+                "apiVersion": "sets.example/v1", "kind": "Thing", "metadata": {"name": "t"}, "spec": {"size": size},
+            }})
+        };
+        let ready = |generation: u32| {
+            json!({
+                "observedGeneration": generation, "conditions": [{"type": "Ready", "status": "True"}],
+            })
+        };
         scene.owner("web", json!([thing(1)])).await?;
         scene.until_state("web", "Ready").await?;
-        scene.set_status("sets.example/v1", "Thing", "t", ready(1)).await?;
-        scene.owner("web", json!([thing(2), entry_after("b", "1", &["t"])])).await?;
+        scene
+            .set_status("sets.example/v1", "Thing", "t", ready(1))
+            .await?;
+        scene
+            .owner("web", json!([thing(2), entry_after("b", "1", &["t"])]))
+            .await?;
         let status = scene.until_reason("web", "waits for t: ").await?;
         assert!(status.waiting_for.contains("generation"), "{status:?}");
         assert!(scene.config_map("b").await?.is_none());
-        scene.set_status("sets.example/v1", "Thing", "t", ready(2)).await?;
+        scene
+            .set_status("sets.example/v1", "Thing", "t", ready(2))
+            .await?;
         scene.until_state("web", "Ready").await?;
         assert!(scene.config_map("b").await?.is_some());
         scene.world.stop().await
@@ -183,7 +225,12 @@ on_both!(
     async |scene: Scene| {
         let mut a = entry("a", "1");
         a["failedWhen"] = json!("object.data.text == '1'");
-        let set = json!([a, entry_after("b", "1", &["a"]), entry("c", "1"), entry_after("d", "1", &["c"])]);
+        let set = json!([
+            a,
+            entry_after("b", "1", &["a"]),
+            entry("c", "1"),
+            entry_after("d", "1", &["c"])
+        ]);
         scene.owner("web", set).await?;
         let status = scene.until_state("web", "Failed").await?;
         assert_eq!(status.ready, 2, "{status:?}");

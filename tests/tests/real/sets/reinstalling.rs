@@ -34,12 +34,18 @@ on_both!(
             once["onExisting"] = json!("createOnly");
             once
         };
-        scene.owner("web", json!([entry("a", "1"), once("1")])).await?;
+        scene
+            .owner("web", json!([entry("a", "1"), once("1")]))
+            .await?;
         scene.until_state("web", "Ready").await?;
         let before = scene.config_map("a").await?.unwrap();
         scene.configure(shorten).await?;
-        scene.owner("web", json!([entry("a", "1"), once("2"), entry("b", "1")])).await?;
-        scene.until_status("web", "b is ready", |status| status.ready == 3).await?;
+        scene
+            .owner("web", json!([entry("a", "1"), once("2"), entry("b", "1")]))
+            .await?;
+        scene
+            .until_status("web", "b is ready", |status| status.ready == 3)
+            .await?;
         assert_eq!(scene.config_map("a").await?.unwrap(), before);
 
         uninstall(&scene).await?;
@@ -49,12 +55,18 @@ on_both!(
         scene.configure(shorten).await?;
         scene.until_state("web", "Ready").await?;
         assert_eq!(scene.members().await?.len(), 3);
-        for (name, data) in [("a", json!({"text": "1", "other": "kept"})), ("once", json!({"text": "1"}))] {
+        for (name, data) in [
+            ("a", json!({"text": "1", "other": "kept"})),
+            ("once", json!({"text": "1"})),
+        ] {
             let member = scene.config_map(name).await?.unwrap();
             assert_eq!(member["data"], data);
             assert_eq!(member["metadata"]["annotations"].get(NOTE), None);
         }
-        assert_eq!(scene.config_map("a").await?.unwrap()["metadata"]["uid"], before["metadata"]["uid"]);
+        assert_eq!(
+            scene.config_map("a").await?.unwrap()["metadata"]["uid"],
+            before["metadata"]["uid"]
+        );
         scene.delete_owner("web").await?;
         for name in ["a", "b", "once"] {
             scene.until_gone(name).await?;
@@ -74,12 +86,17 @@ on_both!(
         let annotations = scene.config_map("a").await?.unwrap()["metadata"]["annotations"].take();
         assert!(annotations[NOTE].is_string());
         let metadata = json!({"name": "copy", "namespace": scene.name, "annotations": annotations});
-        scene.world.apply(&json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata})).await?;
+        scene
+            .world
+            .apply(&json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}))
+            .await?;
         scene.owner("web", json!([entry("copy", "2")])).await?;
         scene.owner("other", json!([entry("a", "2")])).await?;
         scene.world.apply(&scene.declaration(shorten)).await?;
         for owner in ["web", "other"] {
-            scene.until_reason(owner, "exists and belongs to no set").await?;
+            scene
+                .until_reason(owner, "exists and belongs to no set")
+                .await?;
         }
         assert_eq!(scene.config_map("a").await?.unwrap()["data"]["text"], "1");
         scene.world.stop().await
@@ -92,7 +109,9 @@ on_both!(
     async |scene: Scene| {
         scene.with_stores().await?;
         let stay = [key(&scene, "k", "1"), secret(&scene, "s")];
-        scene.owner("web", json!([stay[0], stay[1], key(&scene, "old", "1")])).await?;
+        scene
+            .owner("web", json!([stay[0], stay[1], key(&scene, "old", "1")]))
+            .await?;
         scene.until_state("web", "Ready").await?;
         let generated = scene.secret("s").await?;
         set_deletion_policy(&scene, "Keep").await?;
@@ -104,7 +123,14 @@ on_both!(
         assert_eq!(scene.secret("s").await?, generated);
         scene.delete_owner("web").await?;
         scene.until_value("k", None).await?;
-        assert_eq!(scene.world.config.scan(&format!("retained/_kept/{}/", scene.name)).await?, []);
+        assert_eq!(
+            scene
+                .world
+                .config
+                .scan(&format!("retained/_kept/{}/", scene.name))
+                .await?,
+            []
+        );
         scene.world.stop().await
     }
 );
@@ -116,7 +142,17 @@ on_both!(
         let mut retained = entry("retained", "1");
         retained["onDelete"] = json!("retain");
         scene.configure(shorten).await?;
-        scene.owner("web", json!([entry("a", "1"), entry("revoked", "1"), entry("taken", "1"), retained])).await?;
+        scene
+            .owner(
+                "web",
+                json!([
+                    entry("a", "1"),
+                    entry("revoked", "1"),
+                    entry("taken", "1"),
+                    retained
+                ]),
+            )
+            .await?;
         scene.owner("db", json!([entry("last", "1")])).await?;
         for owner in ["web", "db"] {
             scene.until_state(owner, "Ready").await?;
@@ -124,7 +160,9 @@ on_both!(
         uninstall(&scene).await?;
         scene.annotate("taken", NOTE, None).await?;
         scene.owner("web", json!([entry("a", "1")])).await?;
-        scene.owner_of_set("db", json!({"entries": [], "allowEmpty": true})).await?;
+        scene
+            .owner_of_set("db", json!({"entries": [], "allowEmpty": true}))
+            .await?;
         scene.configure(shorten).await?;
         scene.until_state("web", "Ready").await?;
         assert_eq!(scene.config_map("revoked").await?, None);
@@ -144,24 +182,38 @@ on_both!(
     async |scene: Scene| {
         scene.configure(shorten).await?;
         scene.owner("web", json!([entry("a", "1")])).await?;
-        scene.owner_of_set("db", json!({"entries": [entry("b", "1")], "terminationPolicy": "DoNotTerminate"})).await?;
+        scene
+            .owner_of_set(
+                "db",
+                json!({"entries": [entry("b", "1")], "terminationPolicy": "DoNotTerminate"}),
+            )
+            .await?;
         for owner in ["web", "db"] {
             scene.until_state(owner, "Ready").await?;
         }
         uninstall(&scene).await?;
-        scene.configure(|manifest| {
-            shorten(manifest);
-            manifest["spec"]["parameters"] = json!({"root": {}});
-        }).await?;
+        scene
+            .configure(|manifest| {
+                shorten(manifest);
+                manifest["spec"]["parameters"] = json!({"root": {}});
+            })
+            .await?;
         for owner in ["web", "db"] {
-            scene.world.until("the set is back", || async { Ok(scene.object_set(owner).await?.is_some()) }).await?;
+            scene
+                .world
+                .until("the set is back", || async {
+                    Ok(scene.object_set(owner).await?.is_some())
+                })
+                .await?;
             scene.delete_owner(owner).await?;
         }
         scene.until_gone("a").await?;
         scene.until_state("db", "Kept").await?;
         assert!(scene.config_map("b").await?.is_some());
         delete_configurator(&scene).await?;
-        scene.annotate("db", "configurator.dev/abandon-set", Some("test")).await?;
+        scene
+            .annotate("db", "configurator.dev/abandon-set", Some("test"))
+            .await?;
         until_configurator_is_gone(&scene).await?;
         scene.world.stop().await
     }
@@ -173,17 +225,29 @@ on_both!(
     async |scene: Scene| {
         let pod = json!({"restartPolicy": "Never", "containers": [{"name": "a", "image": "a"}]});
         let job = json!({"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "once"}, "spec": {"managedBy": "sets.example/test", "template": {"spec": pod}}});
-        scene.owner("web", json!([{"name": "once", "object": job}])).await?;
+        scene
+            .owner("web", json!([{"name": "once", "object": job}]))
+            .await?;
         scene.until_state("web", "Progressing").await?;
         let now = "2026-01-01T00:00:00Z";
-        let conditions = ["SuccessCriteriaMet", "Complete"].map(|name| json!({"type": name, "status": "True"}));
+        let conditions =
+            ["SuccessCriteriaMet", "Complete"].map(|name| json!({"type": name, "status": "True"}));
         scene.set_status("batch/v1", "Job", "once", json!({"succeeded": 1, "startTime": now, "completionTime": now, "conditions": conditions})).await?;
         scene.until_state("web", "Ready").await?;
         set_deletion_policy(&scene, "Keep").await?;
         uninstall(&scene).await?;
-        scene.api("batch/v1", "Job").await?.delete("once", &kube::api::DeleteParams::background()).await?;
+        scene
+            .api("batch/v1", "Job")
+            .await?
+            .delete("once", &kube::api::DeleteParams::background())
+            .await?;
         scene.configure(|_| ()).await?;
-        scene.world.until("the Job is back", || async { Ok(scene.object("batch/v1", "Job", "once").await?.is_some()) }).await?;
+        scene
+            .world
+            .until("the Job is back", || async {
+                Ok(scene.object("batch/v1", "Job", "once").await?.is_some())
+            })
+            .await?;
         scene.until_state("web", "Progressing").await?;
         scene.world.stop().await
     }
@@ -199,12 +263,20 @@ on_both!(
             once
         };
         let many = (0..10).map(|number| entry(&format!("m{number}"), "1"));
-        scene.owner("web", many.chain([once("1")]).collect()).await?;
+        scene
+            .owner("web", many.chain([once("1")]).collect())
+            .await?;
         scene.until_state("web", "Ready").await?;
         scene.owner("web", json!([once("2")])).await?;
         let request = scene.until_state("web", "Unconfirmed").await?.waiting_for;
         scene.owner("web", json!([once("3")])).await?;
-        scene.annotate("web", "configurator.dev/confirm-prune", request.rsplit('"').nth(1)).await?;
+        scene
+            .annotate(
+                "web",
+                "configurator.dev/confirm-prune",
+                request.rsplit('"').nth(1),
+            )
+            .await?;
         scene.until_gone("m0").await?;
         scene.world.stop().await
     }
@@ -214,16 +286,23 @@ on_both!(
     /// `Orphan` gives the members up for good.
     orphans_stay_orphans,
     async |scene: Scene| {
-        scene.owner("web", json!([entry("a", "1"), entry("dropped", "1")])).await?;
+        scene
+            .owner("web", json!([entry("a", "1"), entry("dropped", "1")]))
+            .await?;
         scene.until_state("web", "Ready").await?;
         set_deletion_policy(&scene, "Orphan").await?;
         uninstall(&scene).await?;
         scene.owner("web", json!([entry("b", "1")])).await?;
         scene.configure(shorten).await?;
         scene.until_state("web", "Ready").await?;
-        assert_eq!(scene.config_map("dropped").await?.unwrap()["metadata"]["annotations"].get(NOTE), None);
+        assert_eq!(
+            scene.config_map("dropped").await?.unwrap()["metadata"]["annotations"].get(NOTE),
+            None
+        );
         scene.owner("web", json!([entry("a", "1")])).await?;
-        scene.until_reason("web", "exists and belongs to no set").await?;
+        scene
+            .until_reason("web", "exists and belongs to no set")
+            .await?;
         scene.world.stop().await
     }
 );

@@ -85,7 +85,10 @@ on_both!(
         let put = json!({"name": "key", "put": {"key": key, "value": "2"}});
         let requests = json!([
             after(apply(&scene, "last", "1"), &["remove"]),
-            after(json!({"name": "remove", "deleteConfigMap": "old"}), &["key"]),
+            after(
+                json!({"name": "remove", "deleteConfigMap": "old"}),
+                &["key"]
+            ),
             after(put, &["schema"]),
             ready_when(apply(&scene, "schema", "1"), "object.data.state == 'done'"),
             apply(&scene, "beside", "1"),
@@ -99,15 +102,20 @@ on_both!(
         // A new host takes over from the killed one. It recreates the awaited object when another client deletes it.
         let scene = scene.restart().await?;
         let config_maps = scene.api("v1", "ConfigMap").await?;
-        config_maps.delete("schema", &kube::api::DeleteParams::default()).await?;
+        config_maps
+            .delete("schema", &kube::api::DeleteParams::default())
+            .await?;
         until_exists(&scene, "schema").await?;
         assert_eq!(value_of(&scene, &key).await?, None);
 
         mark_schema_done(&scene).await?;
-        scene.world.until("the old object is being deleted", || async {
-            let old = scene.config_map("old").await?.unwrap_or_default();
-            Ok(old.pointer("/metadata/deletionTimestamp").is_some())
-        }).await?;
+        scene
+            .world
+            .until("the old object is being deleted", || async {
+                let old = scene.config_map("old").await?.unwrap_or_default();
+                Ok(old.pointer("/metadata/deletionTimestamp").is_some())
+            })
+            .await?;
         assert_eq!(value_of(&scene, &key).await?.as_deref(), Some("2"));
         assert!(scene.config_map("last").await?.is_none());
         scene.hold("old", false).await?;
@@ -125,14 +133,26 @@ on_both!(
     a_change_of_the_object_ends_the_wait,
     async |scene: Scene| {
         let requests = json!([
-            ready_when(apply(&scene, "schema", "{event}"), "object.data.state == 'done'"),
+            ready_when(
+                apply(&scene, "schema", "{event}"),
+                "object.data.state == 'done'"
+            ),
             after(apply(&scene, "next", "{event}"), &["schema"]),
         ]);
         declare(&scene, requests).await?;
         create_watched(&scene, "web").await?;
         until_exists(&scene, "schema").await?;
-        scene.patch_externally("v1", "ConfigMap", "web", json!({"data": {"more": "1"}})).await?;
-        scene.until_field(CONFIG_MAP, "schema", "/data/text", json!("WatchEvent::Modified")).await?;
+        scene
+            .patch_externally("v1", "ConfigMap", "web", json!({"data": {"more": "1"}}))
+            .await?;
+        scene
+            .until_field(
+                CONFIG_MAP,
+                "schema",
+                "/data/text",
+                json!("WatchEvent::Modified"),
+            )
+            .await?;
         mark_schema_done(&scene).await?;
         let next = until_exists(&scene, "next").await?;
         assert_eq!(next["data"]["text"], "WatchEvent::Modified");
@@ -154,31 +174,50 @@ on_both!(
         };
         let requests = json!([
             apply(&scene, "first", "1"),
-            after(ready_when(apply(&scene, "second", "1"), "object.data.("), &["first"]),
+            after(
+                ready_when(apply(&scene, "second", "1"), "object.data.("),
+                &["first"]
+            ),
         ]);
         let failure = refused(requests, "syntax").await?;
-        assert!(failure.starts_with("ResourceGeneric: the output is invalid: request \"second\": `ready-when`"), "{failure}");
+        assert!(
+            failure.starts_with(
+                "ResourceGeneric: the output is invalid: request \"second\": `ready-when`"
+            ),
+            "{failure}"
+        );
         let requests = json!([
             after(apply(&scene, "first", "1"), &["second"]),
             after(apply(&scene, "second", "1"), &["first"]),
         ]);
         let failure = refused(requests, "circle").await?;
-        assert!(failure.ends_with(r#"it depends on itself: "first" → "second" → "first""#), "{failure}");
+        assert!(
+            failure.ends_with(r#"it depends on itself: "first" → "second" → "first""#),
+            "{failure}"
+        );
 
-        scene.configure(|object| {
-            let spec = &mut object["spec"];
-            let first = ready_when(apply(&scene, "first", "1"), "healthy");
-            let last = after(apply(&scene, "last", "1"), &["first"]);
-            spec["parameters"] = json!({"root": {"graph": true, "requests": [first, last]}});
-            spec["capabilities"]["kubernetes"][0]["verbs"] = json!(["apply", "watch"]);
-        }).await?;
+        scene
+            .configure(|object| {
+                let spec = &mut object["spec"];
+                let first = ready_when(apply(&scene, "first", "1"), "healthy");
+                let last = after(apply(&scene, "last", "1"), &["first"]);
+                spec["parameters"] = json!({"root": {"graph": true, "requests": [first, last]}});
+                spec["capabilities"]["kubernetes"][0]["verbs"] = json!(["apply", "watch"]);
+            })
+            .await?;
         create_watched(&scene, "permissions").await?;
         let failure = scene.failure("permissions").await?;
-        assert!(failure.starts_with("ResourcePermission: cannot check whether its object is ready: "), "{failure}");
+        assert!(
+            failure.starts_with("ResourcePermission: cannot check whether its object is ready: "),
+            "{failure}"
+        );
         scene.delete_owner("permissions").await?;
         scene.until_gone("permissions").await?;
         for name in ["first", "second", "last"] {
-            assert!(scene.config_map(name).await?.is_none(), "{name} was written");
+            assert!(
+                scene.config_map(name).await?.is_none(),
+                "{name} was written"
+            );
         }
 
         scene.define_things().await?;
@@ -186,7 +225,14 @@ on_both!(
             "metadata": {"namespace": scene.name, "name": "thing"}, "spec": {"color": "red"}});
         scene.world.apply(&old).await?;
         let ready = json!([{"type": "Ready", "status": "True"}]);
-        scene.set_status("sets.example/v1", "Thing", "thing", json!({"conditions": ready})).await?;
+        scene
+            .set_status(
+                "sets.example/v1",
+                "Thing",
+                "thing",
+                json!({"conditions": ready}),
+            )
+            .await?;
         let thing = json!({"name": "thing", "readyWhen": "healthy", "kubernetes": {
             "verb": "apply", "group": "sets.example", "plural": "things", "kind": "Thing",
             "namespace": scene.name, "name": "thing", "body": {"spec": {"size": 1}},
@@ -198,17 +244,34 @@ on_both!(
         ]);
         declare(&scene, requests).await?;
         create_watched(&scene, "stalled").await?;
-        scene.world.until("the thing is changed", || async {
-            let thing = scene.object("sets.example/v1", "Thing", "thing").await?.unwrap_or_default();
-            Ok(thing["spec"]["size"] == 1)
-        }).await?;
+        scene
+            .world
+            .until("the thing is changed", || async {
+                let thing = scene
+                    .object("sets.example/v1", "Thing", "thing")
+                    .await?
+                    .unwrap_or_default();
+                Ok(thing["spec"]["size"] == 1)
+            })
+            .await?;
         until_exists(&scene, "beside").await?;
         // The status from before the change does not make the object ready.
         assert!(scene.config_map("behind").await?.is_none());
-        let stalled = json!([{"type": "Stalled", "status": "True", "reason": "Full", "message": "no room"}]);
-        scene.set_status("sets.example/v1", "Thing", "thing", json!({"conditions": stalled})).await?;
+        let stalled =
+            json!([{"type": "Stalled", "status": "True", "reason": "Full", "message": "no room"}]);
+        scene
+            .set_status(
+                "sets.example/v1",
+                "Thing",
+                "thing",
+                json!({"conditions": stalled}),
+            )
+            .await?;
         let failure = scene.failure("stalled").await?;
-        assert!(failure.contains("its object has failed: ") && failure.contains("no room"), "{failure}");
+        assert!(
+            failure.contains("its object has failed: ") && failure.contains("no room"),
+            "{failure}"
+        );
         assert!(scene.config_map("behind").await?.is_none());
         scene.world.stop().await
     }
@@ -222,10 +285,14 @@ on_both!(
             ready_when(apply(&scene, "schema", "1"), "object.data.state == 'done'"),
             after(apply(&scene, "next", "1"), &["schema"]),
         ]);
-        scene.configure(|object| {
-            make_machine(object, json!({"graph": true, "requests": requests}));
-            object["spec"].as_object_mut().map(|spec| spec.remove("sets"));
-        }).await?;
+        scene
+            .configure(|object| {
+                make_machine(object, json!({"graph": true, "requests": requests}));
+                object["spec"]
+                    .as_object_mut()
+                    .map(|spec| spec.remove("sets"));
+            })
+            .await?;
         create_watched(&scene, "web").await?;
         until_exists(&scene, "schema").await?;
         assert!(scene.config_map("next").await?.is_none());

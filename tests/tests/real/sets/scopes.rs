@@ -37,13 +37,20 @@ on_both!(
     /// If the host wrote the entries in input order, its only attempt to write the ConfigMap would fail.
     a_namespace_is_created_before_its_contents_without_a_dependency,
     async |scene: Scene| {
-        scene.configure(|object| {
-            object["spec"]["concurrency"] = json!(1);
-            object["spec"]["retry"] = json!({"maxAttempts": 1});
-        }).await?;
+        scene
+            .configure(|object| {
+                object["spec"]["concurrency"] = json!(1);
+                object["spec"]["retry"] = json!({"maxAttempts": 1});
+            })
+            .await?;
         let (_, namespace, remote) = second_namespace(&scene);
         scene.apply_until_ready(json!([remote, namespace])).await?;
-        assert_eq!(scene.world.metric_sum("configurator_requests_total", "ResourceNotFound"), 0);
+        assert_eq!(
+            scene
+                .world
+                .metric_sum("configurator_requests_total", "ResourceNotFound"),
+            0
+        );
         scene.world.stop().await
     }
 );
@@ -73,13 +80,36 @@ on_both!(
     async |scene: Scene| {
         scene.define_things().await?;
         let (elsewhere, namespace, remote) = second_namespace(&scene);
-        scene.apply_until_ready(json!([namespace, remote, thing_entry("thing", "healthy"), entry("a", "1")])).await?;
-        assert_eq!(kinds(&scene).await?, "ConfigMap,Namespace,Thing.sets.example");
+        scene
+            .apply_until_ready(json!([
+                namespace,
+                remote,
+                thing_entry("thing", "healthy"),
+                entry("a", "1")
+            ]))
+            .await?;
+        assert_eq!(
+            kinds(&scene).await?,
+            "ConfigMap,Namespace,Thing.sets.example"
+        );
         let scene = scene.restart().await?;
-        scene.configure(|object| object["spec"]["sets"] = json!({"maxPrunePercent": 100})).await?;
-        scene.owner("web", json!([namespace, entry("a", "1")])).await?;
-        scene.until_status("web", "the members are deleted", |status| status.state == "Ready" && status.objects == 2).await?;
-        assert!(scene.object("sets.example/v1", "Thing", "thing").await?.is_none());
+        scene
+            .configure(|object| object["spec"]["sets"] = json!({"maxPrunePercent": 100}))
+            .await?;
+        scene
+            .owner("web", json!([namespace, entry("a", "1")]))
+            .await?;
+        scene
+            .until_status("web", "the members are deleted", |status| {
+                status.state == "Ready" && status.objects == 2
+            })
+            .await?;
+        assert!(
+            scene
+                .object("sets.example/v1", "Thing", "thing")
+                .await?
+                .is_none()
+        );
         let maps = scene.world.objects("v1", "ConfigMap", &elsewhere).await?;
         assert!(maps.get_opt("there").await?.is_none());
         assert_eq!(kinds(&scene).await?, "ConfigMap,Namespace");

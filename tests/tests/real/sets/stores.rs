@@ -88,36 +88,63 @@ on_both!(
         scene.with_stores().await?;
         let mut password = secret(&scene, "password");
         password["dependsOn"] = json!(["limits"]);
-        let all = json!([key(&scene, "limits", "10"), password, entry_after("web", "1", &["password"])]);
+        let all = json!([
+            key(&scene, "limits", "10"),
+            password,
+            entry_after("web", "1", &["password"])
+        ]);
         scene.owner("shop", all).await?;
         let status = scene.until_state("shop", "Ready").await?;
         assert_eq!((status.objects, status.ready), (3, 3));
         assert_eq!(scene.value("limits").await?.as_deref(), Some("10"));
         let generated = scene.secret("password").await?;
-        assert!(generated.as_ref().and_then(Value::as_str).is_some_and(|value| value.len() > 32));
+        assert!(
+            generated
+                .as_ref()
+                .and_then(Value::as_str)
+                .is_some_and(|value| value.len() > 32)
+        );
         expect![[r#"["members/config/basic/SCENE-limits", "members/secret/SCENE-password"]"#]]
             .assert_eq(&format!("{:?}", scene.marks().await?));
         let set = scene.object_set("shop").await?.unwrap();
-        let keys: Vec<String> = set.spec.members.iter().map(|member| member.key().to_string()).collect();
+        let keys: Vec<String> = set
+            .spec
+            .members
+            .iter()
+            .map(|member| member.key().to_string())
+            .collect();
         expect![[r#"["ConfigMap SCENE/web", "config-store key basic/SCENE-limits", "secret-store secret SCENE-password"]"#]]
             .assert_eq(&format!("{keys:?}").replace(&scene.name, "SCENE"));
 
         // A change of one entry does not affect the other entries. A generated value is stable.
         let mut password = secret(&scene, "password");
         password["dependsOn"] = json!(["web"]);
-        scene.owner("shop", json!([key(&scene, "limits", "20"), password, entry("web", "1")])).await?;
+        scene
+            .owner(
+                "shop",
+                json!([key(&scene, "limits", "20"), password, entry("web", "1")]),
+            )
+            .await?;
         scene.until_value("limits", Some("20")).await?;
         scene.until_state("shop", "Ready").await?;
         assert_eq!(scene.secret("password").await?, generated);
 
         // The host prunes the member of an omitted entry.
-        scene.owner("shop", json!([secret(&scene, "password"), entry("web", "1")])).await?;
+        scene
+            .owner(
+                "shop",
+                json!([secret(&scene, "password"), entry("web", "1")]),
+            )
+            .await?;
         scene.until_value("limits", None).await?;
         scene.until_state("shop", "Ready").await?;
 
         scene.delete_owner("shop").await?;
         scene.until_gone("shop").await?;
-        assert_eq!((scene.secret("password").await?, scene.marks().await?), (None, vec![]));
+        assert_eq!(
+            (scene.secret("password").await?, scene.marks().await?),
+            (None, vec![])
+        );
         scene.world.stop().await
     }
 );
@@ -168,11 +195,20 @@ on_both!(
     wipe_out_deletes_members_in_all_stores,
     async |scene: Scene| {
         scene.with_stores().await?;
-        let mut entries = [key(&scene, "limits", "10"), secret(&scene, "password"), entry("web", "1")];
+        let mut entries = [
+            key(&scene, "limits", "10"),
+            secret(&scene, "password"),
+            entry("web", "1"),
+        ];
         for member in &mut entries {
             member["onDelete"] = json!("onlyUnderWipeOut");
         }
-        scene.owner_of_set("shop", json!({"entries": entries, "terminationPolicy": "WipeOut"})).await?;
+        scene
+            .owner_of_set(
+                "shop",
+                json!({"entries": entries, "terminationPolicy": "WipeOut"}),
+            )
+            .await?;
         assert_eq!(scene.until_state("shop", "Ready").await?.ready, 3);
         scene.delete_owner("shop").await?;
         scene.until_gone("shop").await?;
@@ -206,7 +242,10 @@ on_both!(
         // The value appears in neither the inventory nor the marks.
         let stored = serde_json::to_string(&scene.object_set("shop").await?)?;
         let marks = format!("{:?}", scene.world.config.scan("members/").await?);
-        assert!(!stored.contains("secret\"") && !marks.contains("-secret\""), "{stored} {marks}");
+        assert!(
+            !stored.contains("secret\"") && !marks.contains("-secret\""),
+            "{stored} {marks}"
+        );
         scene.world.stop().await
     }
 );
@@ -228,20 +267,40 @@ on_both!(
                 "tell": {"requests": [{"name": "tell", "apply": results}]},
             },
         }});
-        api.patch(&scene.name, &PatchParams::default(), &Patch::Merge(&spec)).await?;
+        api.patch(&scene.name, &PatchParams::default(), &Patch::Merge(&spec))
+            .await?;
         scene.owner("shop", json!([])).await?;
         scene
             .world
-            .until("the results are written", || async { Ok(scene.config_map("results").await?.is_some()) })
+            .until("the results are written", || async {
+                Ok(scene.config_map("results").await?.is_some())
+            })
             .await?;
         let results = scene.config_map("results").await?.unwrap();
         let results: Vec<Value> = serde_json::from_str(results["data"]["text"].as_str().unwrap())?;
-        let objects: Vec<String> = results.iter().map(|result| result["objects"][0].as_str().unwrap().replace(&scene.name, "SCENE")).collect();
-        let version = scene.world.secrets.get(&format!("{}-token", scene.name)).await?.unwrap().version;
-        assert_eq!(objects, [
-            json!({"key": "basic/SCENE-limits", "value": "10"}).to_string(),
-            json!({"name": "SCENE-token", "version": version}).to_string(),
-        ]);
+        let objects: Vec<String> = results
+            .iter()
+            .map(|result| {
+                result["objects"][0]
+                    .as_str()
+                    .unwrap()
+                    .replace(&scene.name, "SCENE")
+            })
+            .collect();
+        let version = scene
+            .world
+            .secrets
+            .get(&format!("{}-token", scene.name))
+            .await?
+            .unwrap()
+            .version;
+        assert_eq!(
+            objects,
+            [
+                json!({"key": "basic/SCENE-limits", "value": "10"}).to_string(),
+                json!({"name": "SCENE-token", "version": version}).to_string(),
+            ]
+        );
         scene.world.stop().await
     }
 );
@@ -251,7 +310,11 @@ on_both!(
     drift_in_the_stores_is_repaired,
     async |scene: Scene| {
         scene.with_stores().await?;
-        let all = json!([key(&scene, "limits", "10"), key(&scene, "gone", "1"), secret(&scene, "password")]);
+        let all = json!([
+            key(&scene, "limits", "10"),
+            key(&scene, "gone", "1"),
+            secret(&scene, "password")
+        ]);
         scene.owner("shop", all).await?;
         scene.until_state("shop", "Ready").await?;
         scene.put("limits", "99").await?;
@@ -260,21 +323,31 @@ on_both!(
         expect!["config-store key basic/SCENE-limits was repaired after an external change: the store does not record the writer"]
             .assert_eq(&events[0].replace(&scene.name, "SCENE"));
 
-        scene.world.config.write(vec![Write::Delete(scene.key_of("gone"))], &[]).await?;
+        scene
+            .world
+            .config
+            .write(vec![Write::Delete(scene.key_of("gone"))], &[])
+            .await?;
         scene.until_value("gone", Some("1")).await?;
 
         // A generated secret that another client changes keeps its new value. The host generates a lost secret again.
         let name = format!("{}-password", scene.name);
         let first = scene.world.secrets.get(&name).await?.unwrap();
         let rotated = configurator_core::document::Document::parse("\"rotated\"")?;
-        scene.world.secrets.update(&name, first.version, rotated).await?;
+        scene
+            .world
+            .secrets
+            .update(&name, first.version, rotated)
+            .await?;
         scene.put("limits", "98").await?;
         scene.until_value("limits", Some("10")).await?;
         assert_eq!(scene.secret("password").await?, Some(json!("rotated")));
         scene.world.secrets.delete(&name).await?;
         scene
             .world
-            .until("the secret is recreated", || async { Ok(scene.secret("password").await?.is_some()) })
+            .until("the secret is recreated", || async {
+                Ok(scene.secret("password").await?.is_some())
+            })
             .await?;
         assert_ne!(scene.secret("password").await?, Some(json!("rotated")));
         scene.world.stop().await
@@ -287,11 +360,19 @@ on_both!(
     async |scene: Scene| {
         scene.with_stores().await?;
         scene.put("limits", "theirs").await?;
-        scene.owner("shop", json!([key(&scene, "limits", "ours")])).await?;
+        scene
+            .owner("shop", json!([key(&scene, "limits", "ours")]))
+            .await?;
         let status = scene.until_state("shop", "Failed").await?;
         expect!["config-store key basic/SCENE-limits exists and belongs to no set; delete it, or set `on-existing` to `adopt`"]
             .assert_eq(&status.waiting_for.replace(&scene.name, "SCENE"));
-        assert_eq!((scene.value("limits").await?.as_deref(), scene.marks().await?), (Some("theirs"), vec![]));
+        assert_eq!(
+            (
+                scene.value("limits").await?.as_deref(),
+                scene.marks().await?
+            ),
+            (Some("theirs"), vec![])
+        );
 
         let mut adopted = key(&scene, "limits", "ours");
         adopted["onExisting"] = json!("adopt");
@@ -303,13 +384,22 @@ on_both!(
         scene.owner("other", json!([adopted])).await?;
         let status = scene.until_state("other", "Failed").await?;
         let reason = status.waiting_for.replace(&scene.name, "SCENE");
-        assert!(reason.contains("belongs to the ObjectSet SCENE/shop-"), "{reason}");
+        assert!(
+            reason.contains("belongs to the ObjectSet SCENE/shop-"),
+            "{reason}"
+        );
 
         scene.delete_owner("other").await?;
         scene.until_gone("other").await?;
         scene.delete_owner("shop").await?;
         scene.until_gone("shop").await?;
-        assert_eq!((scene.value("limits").await?.as_deref(), scene.marks().await?), (Some("ours"), vec![]));
+        assert_eq!(
+            (
+                scene.value("limits").await?.as_deref(),
+                scene.marks().await?
+            ),
+            (Some("ours"), vec![])
+        );
         scene.world.stop().await
     }
 );
@@ -318,7 +408,16 @@ on_both!(
     /// The host refuses the whole set if it has a member that no rule allows. The message lists the missing rules.
     members_in_stores_need_capabilities,
     async |scene: Scene| {
-        scene.owner("shop", json!([entry("web", "1"), key(&scene, "limits", "10"), secret(&scene, "password")])).await?;
+        scene
+            .owner(
+                "shop",
+                json!([
+                    entry("web", "1"),
+                    key(&scene, "limits", "10"),
+                    secret(&scene, "password")
+                ]),
+            )
+            .await?;
         let failure = scene.failure("shop").await?;
         expect![[r#"
             ResourcePermission: no member was written, because rules are missing: entry "limits": spec.capabilities has no rule that allows configstore: {prefixes: [basic/SCENE-limits], verbs: [get]}. The set needs:
@@ -327,7 +426,10 @@ on_both!(
             secretstore:
             - {names: ["SCENE-password"], verbs: [create, delete, get, update]}"#]]
         .assert_eq(&failure.replace(&scene.name, "SCENE"));
-        assert_eq!((scene.config_map("web").await?, scene.marks().await?), (None, vec![]));
+        assert_eq!(
+            (scene.config_map("web").await?, scene.marks().await?),
+            (None, vec![])
+        );
         scene.world.stop().await
     }
 );
@@ -344,10 +446,15 @@ on_both!(
         let prefix = format!("namespaces/{}/", scene.name);
         let partition_keys = async || {
             let keys = scene.world.config.scan(&prefix).await?.into_iter();
-            let within = keys.filter_map(|(key, _)| Some(key.splitn(4, '/').nth(3)?.replace(&scene.name, "SCENE")));
+            let within = keys.filter_map(|(key, _)| {
+                Some(key.splitn(4, '/').nth(3)?.replace(&scene.name, "SCENE"))
+            });
             anyhow::Ok(within.collect::<Vec<String>>())
         };
-        assert_eq!(partition_keys().await?, ["basic/SCENE-limits", "members/config/basic/SCENE-limits"]);
+        assert_eq!(
+            partition_keys().await?,
+            ["basic/SCENE-limits", "members/config/basic/SCENE-limits"]
+        );
         scene.delete_owner("shop").await?;
         scene.until_gone("shop").await?;
         assert_eq!(partition_keys().await?, [""; 0]);
@@ -364,8 +471,12 @@ on_both!(
         state["onExisting"] = json!("createOnly");
         state["readyWhen"] = json!("object.value == 'done'");
         scene.put("state", "pending").await?;
-        scene.owner("shop", json!([state, entry_after("web", "1", &["state"])])).await?;
-        scene.until_reason("shop", "object.value == 'done' is false").await?;
+        scene
+            .owner("shop", json!([state, entry_after("web", "1", &["state"])]))
+            .await?;
+        scene
+            .until_reason("shop", "object.value == 'done' is false")
+            .await?;
         scene.put("state", "done").await?;
         scene.until_state("shop", "Ready").await?;
         assert!(scene.config_map("web").await?.is_some());
