@@ -196,7 +196,10 @@ impl World {
         };
         crate::loopback::confine();
         let builder = Host::builder()
-            .client(cluster)
+            .client(match std::env::var_os("CONFIGURATOR_TEST_LATE_ANSWERS") {
+                Some(_) if server.is_none() => with_late_answers(&cluster.client),
+                _ => cluster,
+            })
             .default_policy(default_policy)
             .config_store(config.clone())
             .secret_store(secrets.clone())
@@ -392,6 +395,17 @@ impl World {
             .sum()
     }
 
+    /// Waits until [`metric_sum`](Self::metric_sum) is `expected`. The host counts a write only after the server has shown it to others.
+    ///
+    /// # Errors
+    /// Fails if that takes longer than [`wait_timeout`](Self::wait_timeout).
+    pub async fn until_metric(&self, name: &str, part: &str, expected: u64) -> Result<()> {
+        let is_reached = || std::future::ready(Ok(self.metric_sum(name, part) == expected));
+        let description = format!("{name} {part} is {expected}");
+        let waited = self.until(&description, is_reached).await;
+        waited.with_context(|| self.metric(name))
+    }
+
     /// Requests shutdown and waits until the host starts no new work. Work in progress may still be running.
     pub async fn begin_stop(&self) {
         self.stop.cancel();
@@ -420,6 +434,23 @@ impl World {
         crate::loopback::assert_nothing_refused();
         Ok(())
     }
+}
+
+/// Delays the answer to each write, so that a test sees the written object before the host knows the outcome.
+fn with_late_answers(client: &Client) -> Cluster {
+    let (client, namespace) = (client.clone(), client.default_namespace());
+    let service = tower::service_fn(move |request: http::Request<kube::client::Body>| {
+        let client = client.clone();
+        async move {
+            let is_write = !request.method().is_safe();
+            let response = client.send(request).await;
+            if is_write {
+                tokio::time::sleep(Duration::from_millis(100)).await;
+            }
+            response
+        }
+    });
+    Client::new(service, namespace).into()
 }
 
 fn api_options() -> ApiServerOptions {

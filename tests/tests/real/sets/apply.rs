@@ -122,10 +122,10 @@ on_both!(
             events[0].contains("ConfigMap") && events[0].contains("meddler"),
             "{events:?}"
         );
-        assert_eq!(
-            scene.world.metric_sum("configurator_set_repairs_total", ""),
-            1
-        );
+        scene
+            .world
+            .until_metric("configurator_set_repairs_total", "", 1)
+            .await?;
         scene.world.stop().await
     }
 );
@@ -358,8 +358,10 @@ on_both!(
         }
         let events = scene.events("DriftContention").await?;
         assert!(events[0].contains("meddler"), "{events:?}");
-        let contentions = scene.world.metric("configurator_set_contentions_total");
-        assert!(contentions.ends_with(" 1"), "{contentions}");
+        scene
+            .world
+            .until_metric("configurator_set_contentions_total", "", 1)
+            .await?;
         // The first backoff delay may have passed already, so keep changing the field. The next delay is twice as long.
         scene
             .world

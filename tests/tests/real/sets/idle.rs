@@ -157,7 +157,10 @@ on_both!(
         scene.delete_owner("web").await?;
         scene.until_gone("web").await?;
         assert_eq!(scene.members().await?, [""; 0]);
-        assert_eq!(scene.world.metric_sum("configurator_idle_sets", ""), 0);
+        scene
+            .world
+            .until_metric("configurator_idle_sets", "", 0)
+            .await?;
         scene.world.stop().await
     }
 );
@@ -188,7 +191,10 @@ on_both!(
             .set_status("sets.example/v1", "Thing", "thing", up(false, 3))
             .await?;
         scene.until_state("web", "Progressing").await?;
-        assert_eq!(scene.world.metric_sum("configurator_idle_sets", ""), 0);
+        scene
+            .world
+            .until_metric("configurator_idle_sets", "", 0)
+            .await?;
         // The host counts a run after the run has published the status.
         scene.until_runs(runs).await?;
         scene

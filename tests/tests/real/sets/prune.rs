@@ -68,12 +68,10 @@ on_both!(
         scene.owner("web", json!([entry("a", "1")])).await?;
         let status = scene.until_state("web", "Unconfirmed").await?;
         assert!(status.waiting_for.contains("5 of 6 members"), "{status:?}");
-        assert_eq!(
-            scene
-                .world
-                .metric_sum("configurator_set_prunes_refused_total", ""),
-            1
-        );
+        scene
+            .world
+            .until_metric("configurator_set_prunes_refused_total", "", 1)
+            .await?;
         let (_, change) = status
             .waiting_for
             .split_once("configurator.dev/confirm-prune: ")

@@ -19,21 +19,24 @@ on_both!(
             status.waiting_for.contains("object.data.done == 'yes'"),
             "{status:?}"
         );
-        let members = |state: &str| {
+        for (state, count) in [("ready", 0), ("waiting", 1), ("blocked", 1)] {
+            let label = format!("state=\"{state}\"");
             scene
                 .world
-                .metric_sum("configurator_set_members", &format!("state=\"{state}\""))
-        };
-        assert_eq!(
-            (members("ready"), members("waiting"), members("blocked")),
-            (0, 1, 1)
-        );
-        let sets = |state: &str| {
+                .until_metric("configurator_set_members", &label, count)
+                .await?;
+        }
+        let until_sets = async |progressing, ready| {
             scene
                 .world
-                .metric_sum("configurator_sets{", &format!("state=\"{state}\""))
+                .until_metric("configurator_sets{", "Progressing", progressing)
+                .await?;
+            scene
+                .world
+                .until_metric("configurator_sets{", "state=\"Ready\"", ready)
+                .await
         };
-        assert_eq!((sets("Progressing"), sets("Ready")), (1, 0));
+        until_sets(1, 0).await?;
         assert!(scene.config_map("b").await?.is_none());
         scene
             .patch_externally("v1", "ConfigMap", "a", json!({"data": {"done": "no"}}))
@@ -45,7 +48,7 @@ on_both!(
             .patch_externally("v1", "ConfigMap", "a", json!({"data": {"done": "yes"}}))
             .await?;
         scene.until_state("web", "Ready").await?;
-        assert_eq!((sets("Progressing"), sets("Ready")), (0, 1));
+        until_sets(0, 1).await?;
         scene.world.stop().await
     }
 );

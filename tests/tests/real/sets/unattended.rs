@@ -38,10 +38,10 @@ async fn break_handler(scene: &Scene) -> Result<()> {
     scene.failure("web").await.map(drop)
 }
 
-fn unready_since(scene: &Scene) -> u64 {
-    scene
-        .world
-        .metric_sum("configurator_set_unready_since_seconds", "")
+const UNREADY_SINCE: &str = "configurator_set_unready_since_seconds";
+
+async fn until_unready_since(scene: &Scene, seconds: u64) -> Result<()> {
+    scene.world.until_metric(UNREADY_SINCE, "", seconds).await
 }
 
 /// Lets one member lose and regain its readiness, and changes, restores and deletes the other.
@@ -50,10 +50,10 @@ async fn check_that_status_follows(scene: &Scene) -> Result<()> {
     let status = scene.until_state("web", "Progressing").await?;
     assert_eq!((status.ready, &*status.conditions[0].status), (1, "False"));
     let since: jiff::Timestamp = status.conditions[0].last_transition_time.parse()?;
-    assert_eq!(unready_since(scene), since.as_second().unsigned_abs());
+    until_unready_since(scene, since.as_second().unsigned_abs()).await?;
     write(scene, "a", "ready").await?;
     scene.until_state("web", "Ready").await?;
-    assert_eq!(unready_since(scene), 0);
+    until_unready_since(scene, 0).await?;
     write(scene, "b", "drift").await?;
     scene.until_state("web", "Drifted").await?;
     write(scene, "b", "1").await?;
@@ -149,7 +149,7 @@ async fn an_unwritten_change_is_not_ready_after_a_restart() -> Result<()> {
             (status.objects, status.members.len()) == (3, 2)
         })
         .await?;
-    let since = unready_since(&scene);
+    let since = scene.world.metric_sum(UNREADY_SINCE, "");
     break_handler(&scene).await?;
     tokio::time::advance(Duration::from_secs(2)).await;
     let scene = scene.restart().await?;
@@ -161,7 +161,7 @@ async fn an_unwritten_change_is_not_ready_after_a_restart() -> Result<()> {
         (&*status.state, &*status.members[0].entry),
         ("Progressing", "b")
     );
-    assert_eq!(unready_since(&scene), since);
+    assert_eq!(scene.world.metric_sum(UNREADY_SINCE, ""), since);
     write(&scene, "c", "drift").await?;
     scene.until_state("web", "Drifted").await?;
     // The host has read `c` without its entry, and must not take that content for the desired one.
