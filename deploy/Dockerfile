@@ -1,7 +1,7 @@
 # The program `configurator`, as a container that needs no root and writes nothing but its cache.
 #
 #   docker build --file deploy/Dockerfile --tag configurator:0.5.0 .
-FROM docker.io/library/rust:1.95.0-slim-bookworm AS build
+FROM docker.io/library/rust:1.100.1-slim-bookworm AS build
 # The allocator and ring need a C compiler.
 RUN apt-get update \
     && apt-get install --yes --no-install-recommends gcc libc6-dev \
@@ -13,14 +13,14 @@ RUN rustup target add wasm32-unknown-unknown \
     && XDG_CACHE_HOME=/cache cargo xtask guests integration-test load-test manifests stages workloads \
     && XDG_CACHE_HOME=/cache cargo xtask release --licenses-only --output /licenses
 
-FROM docker.io/library/node:22-bookworm-slim AS javascript
+FROM docker.io/library/node:26-bookworm-slim AS javascript
 WORKDIR /tools
 COPY tests/modules/tools/package.json .
 RUN npm install --no-audit --no-fund
 COPY --from=build /source/target/dist/configurator /usr/local/bin/configurator
 RUN NODE_PATH=/tools/node_modules CONFIGURATOR_NODE_MODULES=/tools/node_modules configurator build --interpreter javascript
 
-FROM docker.io/library/python:3.13-slim-bookworm AS python
+FROM docker.io/library/python:3.15-slim-bookworm AS python
 WORKDIR /tools
 COPY tests/modules/tools/requirements.txt .
 RUN python -m venv venv && venv/bin/pip install --constraint requirements.txt componentize-py Jinja2 PyYAML tzdata
@@ -28,7 +28,7 @@ COPY --from=build /source/target/dist/configurator /usr/local/bin/configurator
 RUN CONFIGURATOR_PYTHON_VENV=/tools/venv configurator build --interpreter python \
     && cp /usr/local/lib/python3.*/LICENSE.txt python.LICENSE
 
-FROM docker.io/library/golang:1.26-bookworm AS chart
+FROM docker.io/library/golang:1.27-bookworm AS chart
 COPY guest-sdk/go /source/guest-sdk/go
 COPY configurators/chart /source/configurators/chart
 WORKDIR /source/configurators/chart

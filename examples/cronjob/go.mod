@@ -1,6 +1,6 @@
 module example.com/cronjob
 
-go 1.26.0
+go 1.27.0
 
 require (
 	configurator.dev/sdk v0.0.0

@@ -170,7 +170,6 @@ impl Cloud {
     ///
     /// # Panics
     /// Panics if the instance does not exist.
-    #[expect(clippy::expect_used, reason = "a wrong name is a bug in the test")]
     pub fn change(&self, instance: &str, change: impl FnOnce(&mut Instance)) {
         change(
             self.state()
@@ -191,7 +190,6 @@ impl Cloud {
     ///
     /// # Panics
     /// Panics if the network does not exist.
-    #[expect(clippy::expect_used, reason = "a wrong name is a bug in the test")]
     pub fn occupy(&self, vpc: &str, ip: &str) {
         let mut state = self.state();
         let network = state.vpcs.get_mut(vpc).expect("no such network");
@@ -209,7 +207,6 @@ impl Cloud {
     ///
     /// # Panics
     /// Panics if the address does not exist, or no interface has this private address.
-    #[expect(clippy::expect_used, reason = "a wrong name is a bug in the test")]
     pub fn bind_manually(&self, address: &str, ip: &str) {
         let mut state = self.state();
         let interface = state

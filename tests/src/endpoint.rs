@@ -126,7 +126,6 @@ async fn handle(Shared(state): Shared<Arc<State>>, headers: HeaderMap, body: Byt
 ///
 /// # Panics
 /// Panics if no port is free.
-#[expect(clippy::expect_used, reason = "a test cannot continue without a port")]
 pub fn serve_raw(respond: fn(&str) -> Option<Vec<u8>>) -> String {
     use std::io::{BufRead as _, Write as _};
     let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");

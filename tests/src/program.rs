@@ -163,7 +163,7 @@ fn combined_output(output: &Output) -> String {
     )
 }
 
-/// Returns the path of the program, which is next to the folder with the tests.
+/// Returns the path of the program.
 fn path() -> PathBuf {
     target_path("configurator")
 }
@@ -172,10 +172,9 @@ fn path() -> PathBuf {
 #[must_use]
 pub fn target_path(name: &str) -> PathBuf {
     let test = std::env::current_exe().unwrap_or_default();
-    test.ancestors()
-        .nth(2)
-        .map(|folder| folder.join(name))
-        .unwrap_or_default()
+    // Cargo puts a test into `PROFILE/build/PACKAGE/HASH/out`.
+    let profile = test.ancestors().nth(5);
+    profile.map(|folder| folder.join(name)).unwrap_or_default()
 }
 
 /// Replaces the durations in a text, which differ between runs, with `TIME`.

@@ -158,15 +158,16 @@ impl Proxy {
     /// # Errors
     /// Fails if `server` is not a URL, or the certificates cannot be read.
     pub async fn start_http(info: &ConnectionInfo, server: &str, seed: u64) -> Result<Self> {
-        // An error means that a provider is already installed.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        configurator_host::network::ensure_crypto_provider();
         let mut roots = RootCertStore::empty();
         for certificate in certificates(&info.ca)? {
             roots.add(certificate)?;
         }
-        let client_tls = ClientConfig::builder()
-            .with_root_certificates(roots)
-            .with_no_client_auth();
+        let client_tls =
+            ClientConfig::builder_with_provider(configurator_host::network::ring_provider().into())
+                .with_safe_default_protocol_versions()?
+                .with_root_certificates(roots)
+                .with_no_client_auth();
         let connector = HttpsConnectorBuilder::new()
             .with_tls_config(client_tls)
             .https_only()
@@ -175,9 +176,11 @@ impl Proxy {
             .build();
         let server_certificates = certificates(&info.dir.join("server.crt"))?;
         let key = PrivateKeyDer::from_pem_file(info.dir.join("server.key"))?;
-        let mut tls = ServerConfig::builder()
-            .with_no_client_auth()
-            .with_single_cert(server_certificates, key)?;
+        let mut tls =
+            ServerConfig::builder_with_provider(configurator_host::network::ring_provider().into())
+                .with_safe_default_protocol_versions()?
+                .with_no_client_auth()
+                .with_single_cert(server_certificates, key)?;
         tls.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
         let server = Server::Http {
             authority: authority(server)?,

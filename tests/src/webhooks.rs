@@ -65,7 +65,7 @@ pub fn issued_secret() -> Result<Value> {
 
 /// Returns a client that trusts only this certificate.
 pub fn client(certificate: &[u8]) -> Result<reqwest::Client> {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    configurator_host::network::ensure_crypto_provider();
     let builder = reqwest::Client::builder()
         .no_proxy()
         .http1_only()

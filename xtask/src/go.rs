@@ -129,7 +129,7 @@ fn run_with_progress(go: &mut Command, name: &str) -> Result<()> {
     let started_at = Instant::now();
     eprintln!("controlplane: building {name} with Go; the first build takes a few minutes");
     let mut go = go.stderr(Stdio::piped()).spawn().context(
-        "cannot run `go`, which builds the test servers: install Go 1.26 or later and put it on the PATH",
+        "cannot run `go`, which builds the test servers: install Go 1.27 or later and put it on the PATH",
     )?;
     let output = BufReader::new(go.stderr.take().context("cannot read the output of go")?);
     let mut compiled = 0;

@@ -28,20 +28,20 @@ pub const CHROMIUM: Tool = Tool::new("Chromium", "chromium --version", "chromium
 pub const CURL: Tool = Tool::new("curl", "curl --version", "curl");
 pub const CXX: Tool = Tool::new("a C++ compiler", "${CXX:-c++} --version", "g++");
 pub const GIT: Tool = Tool::new("git", "git --version", "git");
-pub const GO: Tool = Tool::new("Go", "go version", "golang").since(&[1, 26]);
+pub const GO: Tool = Tool::new("Go", "go version", "golang").since(&[1, 27]);
 pub const IP: Tool = Tool::new(
     "ip",
     "PATH=/usr/sbin:/usr/bin:/sbin:/bin ip -Version",
     "iproute2",
 );
-pub const JAVA: Tool = Tool::new("a JDK", "javac -version", "default-jdk-headless").since(&[17]);
+pub const JAVA: Tool = Tool::new("a JDK", "javac -version", "default-jdk-headless").since(&[25]);
 pub const KUBECTL: Tool = Tool::new("kubectl", "kubectl version --client", "kubernetes-client");
-pub const MAVEN: Tool = Tool::new("Maven", "mvn --version", "maven");
+pub const MAVEN: Tool = Tool::new("Maven", "mvn --version", "maven").since(&[3, 10]);
 pub const MICROMAMBA: Tool = Tool::new("micromamba", "micromamba --version", "");
 pub const NFT: Tool =
     Tool::new("nft", "PATH=/usr/sbin:/sbin nft --version", "nftables").since(&[1, 0, 1]);
 pub const NODE: Tool =
-    Tool::new("Node.js with npm", "node -v && npm -v", "nodejs npm").since(&[20]);
+    Tool::new("Node.js with npm", "node -v && npm -v", "nodejs npm").since(&[26]);
 pub const NSENTER: Tool = Tool::new("nsenter", "nsenter --version", "util-linux");
 /// The package on conda-forge lacks promtool.
 pub const PROMETHEUS: Tool = Tool::new(
@@ -55,7 +55,7 @@ pub const PYTHON: Tool = Tool::new(
     "python3 -V && python3 -c 'import ensurepip, pip'",
     "python3 python3-pip python3-venv",
 )
-.since(&[3, 11]);
+.since(&[3, 15]);
 pub const SHELLCHECK: Tool = Tool::new("ShellCheck", "shellcheck --version", "shellcheck");
 pub const SKOPEO: Tool = Tool::new("skopeo", "skopeo --version", "skopeo");
 pub const UIDMAP: Tool = Tool::new("newuidmap", "command -v newuidmap", "uidmap");
@@ -145,14 +145,14 @@ mod tests {
         let tools = [
             with(GO, "echo go version go1.9.8 linux/amd64"),
             with(NODE, "echo v100.0.1"),
-            with(PYTHON, "echo Python 3.12.1; false"),
+            with(PYTHON, "echo Python 3.15.1; false"),
             with(CC, "false"),
             with(CC, "false"),
         ];
         expect![[r#"
             this task needs these tools:
-              Go, 1.26 or later: found 1.9.8
-              Python with pip and venv, 3.11 or later: not found
+              Go, 1.27 or later: found 1.9.8
+              Python with pip and venv, 3.15 or later: not found
               a C compiler, any version: not found
             Put them on the PATH, and run this task again. As root on Debian, `--apt` installs Debian's versions."#]]
         .assert_eq(&require(&tools).unwrap_err().to_string());

@@ -1,6 +1,6 @@
 module workload-config
 
-go 1.24
+go 1.27.0
 
 require configurator.dev/sdk v0.0.0
 

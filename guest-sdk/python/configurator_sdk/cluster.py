@@ -73,6 +73,7 @@ __all__ = [
 _Requests = list[wire.ResourceRequest]
 _Results = list[Result]
 _Kinds = list[discovery.Kind]
+_Objects = list[Object]
 
 
 class _Suspended(BaseException):
@@ -143,7 +144,7 @@ class Cluster:
         cached: bool | None = None,
         follow: Sequence[str] | None = None,
         metadata_only: bool = False,
-    ) -> list[Object]:
+    ) -> _Objects:
         """Returns the objects of a namespace, or of the whole cluster, that match the selectors."""
         kind = self._noted(kind)
         operation = kind.list(namespace, labels=labels, fields=fields, cached=cached, follow=follow, metadata_only=metadata_only)

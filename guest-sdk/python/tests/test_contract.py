@@ -82,6 +82,6 @@ class TestContract(unittest.TestCase):
 
     def test_there_are_no_other_types(self):
         types = {class_name(name) for _, name, _ in declared()}
-        classes = [value for value in vars(_contract).values() if getattr(value, "__module__", "") == _contract.__name__]
+        classes = [value for value in vars(_contract).values() if isinstance(value, type) and value.__module__ == _contract.__name__]
         for cls in classes:
             self.assertIn(cls.__name__.partition("_")[0], types)

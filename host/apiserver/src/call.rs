@@ -119,7 +119,7 @@ impl VerbResponse {
                     plain => text.push(plain),
                 }
             }
-            if let Ok(value) = HeaderValue::from_str(&format!("299 - \"{text}\"")) {
+            if let Ok(value) = HeaderValue::from_bytes(format!("299 - \"{text}\"").as_bytes()) {
                 response.headers_mut().append(WARNING, value);
             }
         }

@@ -82,7 +82,7 @@ const MIN_GO_VERSION: &str = "1.24";
 
 /// The first Go version whose code the build leaves as it is. Before you raise it, check that [`jumps`] knows each place at which the new
 /// runtime enters a function, and run the tests of the languages with that version.
-const UNKNOWN_GO_VERSION: &str = "1.27";
+const UNKNOWN_GO_VERSION: &str = "1.28";
 
 /// The generated file that defines the exports.
 const EXPORTS: &str = "wit_exports.go";
@@ -295,8 +295,8 @@ mod tests {
 
     #[test]
     fn the_code_of_a_newer_version_is_unknown() {
-        assert!(is_known("go1.24") && is_known("go1.26.8"));
-        for version in ["go1.27", "go1.27rc1", "go2.0", "devel go1.27-abc", ""] {
+        assert!(is_known("go1.24") && is_known("go1.27.5"));
+        for version in ["go1.28", "go1.28rc1", "go2.0", "devel go1.28-abc", ""] {
             assert!(!is_known(version), "{version}");
         }
     }

@@ -27,7 +27,7 @@ const NODE_PACKAGES: [&str; 8] = [
     "acorn@8.19.2",
     "acorn-walk@8.3.5",
     "componentize-qjs@0.4.5",
-    "core-js@3.51.0",
+    "core-js@3.52.0",
     "esbuild@0.28.2",
     "magic-string@1.5.4",
     "yaml@2.9.1",

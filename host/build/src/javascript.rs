@@ -21,7 +21,7 @@ use crate::{getrandom, link, sdk, tool};
 pub(crate) const INSTALL_NODE: &str =
     "see https://nodejs.org/en/download, or, on Debian: sudo apt-get install nodejs npm";
 /// The oldest major version of Node.js that runs the packages.
-const OLDEST_NODE: u32 = 20;
+const OLDEST_NODE: u32 = 26;
 const INSTALL_PACKAGES: &str = "npm install --save-dev componentize-qjs@0.4 esbuild";
 /// The npm packages that the script needs, as folders of `node_modules`.
 const PACKAGES: [&str; 2] = ["componentize-qjs", "esbuild"];

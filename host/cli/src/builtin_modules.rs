@@ -99,7 +99,7 @@ impl Interpreter {
                 Language::JavaScript,
                 SourceLanguage::JavaScript.interpreter_file(),
             ),
-            Self::Chart => ("chart", "Go 1.26", Language::Go, chart::INTERPRETER_FILE),
+            Self::Chart => ("chart", "Go 1.27", Language::Go, chart::INTERPRETER_FILE),
         }
     }
 

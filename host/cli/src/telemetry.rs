@@ -125,8 +125,7 @@ impl<'a> FormatFields<'a> for OneLine {
 
 /// Creates an exporter that sends spans in batches from its own thread, using OTLP over HTTP. The exporter drops spans that it cannot send.
 fn exporter(endpoint: &Endpoint) -> anyhow::Result<SdkTracerProvider> {
-    // The exporter's client panics if the process has not installed a TLS provider.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    configurator_host::network::ensure_crypto_provider();
     let exporter = opentelemetry_otlp::SpanExporter::builder()
         .with_http()
         .with_endpoint(&endpoint.url)

@@ -117,7 +117,7 @@ pub(crate) fn basic(name: &str, password: &str) -> Result<HeaderValue, AccessErr
 }
 
 fn sensitive(text: &str) -> Option<HeaderValue> {
-    let mut value = HeaderValue::from_str(text).ok()?;
+    let mut value = HeaderValue::from_bytes(text.as_bytes()).ok()?;
     value.set_sensitive(true);
     Some(value)
 }

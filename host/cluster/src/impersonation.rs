@@ -35,9 +35,9 @@ pub fn acting_as(client: &Client, account: Option<&ServiceAccount>) -> Client {
 /// Returns a client that sends each request as this user, even if the request names a ServiceAccount.
 pub fn acting_as_user(client: &Client, user: String, groups: Vec<String>) -> Client {
     with_headers(client.clone(), move |headers| {
-        headers.insert(USER, HeaderValue::from_str(&user)?);
+        headers.insert(USER, HeaderValue::from_bytes(user.as_bytes())?);
         for group in &groups {
-            headers.append(GROUP, HeaderValue::from_str(group)?);
+            headers.append(GROUP, HeaderValue::from_bytes(group.as_bytes())?);
         }
         Ok(())
     })

@@ -159,7 +159,7 @@ pub async fn get_metadata(
     api: &Api<DynamicObject>,
     name: &str,
 ) -> Result<Option<kube::core::ObjectMeta>, kube::Error> {
-    Ok(if_exists(api.get_metadata(&path_segment(name)).await)?.map(|object| object.metadata))
+    Ok(if_exists(api.get_metadata(name).await)?.map(|object| object.metadata))
 }
 
 /// Reads an object and deserializes it into `T`. Returns `None` if it does not exist.
@@ -167,7 +167,7 @@ pub async fn get_json<T: DeserializeOwned>(
     api: &Api<DynamicObject>,
     name: &str,
 ) -> Result<Option<T>, kube::Error> {
-    let request = Request::new(api.resource_url()).get(&path_segment(name), &GetParams::default());
+    let request = Request::new(api.resource_url()).get(name, &GetParams::default());
     if_exists(send_json(api, request).await)
 }
 
@@ -178,8 +178,7 @@ pub async fn apply_json(
     params: &PatchParams,
     body: &Value,
 ) -> Result<Value, kube::Error> {
-    let request =
-        Request::new(api.resource_url()).patch(&path_segment(name), params, &apply_patch(body));
+    let request = Request::new(api.resource_url()).patch(name, params, &apply_patch(body));
     send_json(api, request).await
 }
 
@@ -191,7 +190,7 @@ pub async fn json_patch(
 ) -> Result<Value, kube::Error> {
     // kube sends a merge patch as plain JSON, so only the media type has to change.
     let (params, patch) = (PatchParams::default(), Patch::Merge(operations));
-    let mut request = Request::new(api.resource_url()).patch(&path_segment(name), &params, &patch);
+    let mut request = Request::new(api.resource_url()).patch(name, &params, &patch);
     if let Ok(request) = &mut request {
         let media_type = HeaderValue::from_static("application/json-patch+json");
         request.headers_mut().insert(CONTENT_TYPE, media_type);
@@ -206,9 +205,9 @@ pub async fn apply_status(
     params: &PatchParams,
     body: &Value,
 ) -> Result<Value, kube::Error> {
-    let (requests, name) = (Request::new(api.resource_url()), path_segment(name));
+    let requests = Request::new(api.resource_url());
     let send = |body: &Value| {
-        let request = requests.patch_subresource("status", &name, params, &apply_patch(body));
+        let request = requests.patch_subresource("status", name, params, &apply_patch(body));
         send_json::<Value>(api, request)
     };
     let refused_nulls = |error: &kube::Error| match error {
@@ -264,8 +263,7 @@ pub async fn apply(
     )
     .await?;
     let name = text(object, "/metadata/name");
-    let request =
-        Request::new(api.resource_url()).patch(&path_segment(name), params, &apply_patch(object));
+    let request = Request::new(api.resource_url()).patch(name, params, &apply_patch(object));
     WrittenObject::send(client, request).await?;
     if text(object, "/kind") == "CustomResourceDefinition" {
         wait_until_served(client, object).await?;

@@ -72,17 +72,15 @@ pub(crate) fn classify(
         };
     }
     // If the error has no guest frames, the failure happened after the guest returned, while the host read its output.
+    if backtrace.is_none() && error.downcast_ref::<Trap>() == Some(&Trap::HostcallFuelExhausted) {
+        return CallFault::OutputTooLarge {
+            size: transfer_limit(limits) as u64,
+            limit: limits.output_size,
+        };
+    }
     if backtrace.is_none() && !error.is::<Trap>() {
-        let cause = error.root_cause().to_string();
-        return if cause.contains("too much data is being copied") {
-            CallFault::OutputTooLarge {
-                size: transfer_limit(limits) as u64,
-                limit: limits.output_size,
-            }
-        } else {
-            CallFault::Trap {
-                message: with_tail(cause),
-            }
+        return CallFault::Trap {
+            message: with_tail(error.root_cause().to_string()),
         };
     }
     CallFault::Trap {

@@ -11,7 +11,6 @@ use configurator_core::glob;
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use reqwest::{Client, ClientBuilder, Proxy, Url};
 use rustls::ClientConfig;
-use rustls::crypto::CryptoProvider;
 use rustls::pki_types::CertificateDer;
 use tokio::time::Instant;
 
@@ -157,10 +156,7 @@ pub fn authority(url: &Url) -> String {
 impl Clients {
     /// Creates an empty set of clients. Installs `ring` as the crypto provider if the process has none.
     pub fn new(options: ClientOptions) -> Self {
-        // Creating a client requires a crypto provider. An error means that other code has just installed one.
-        if CryptoProvider::get_default().is_none() {
-            let _ = rustls::crypto::ring::default_provider().install_default();
-        }
+        crate::ensure_crypto_provider();
         Self {
             options: Arc::new(options),
             tls: Mutex::default(),

@@ -8,6 +8,7 @@ pub mod tls;
 
 mod address;
 mod clients;
+mod crypto;
 mod custom_tls;
 mod internal_host;
 mod loopback;
@@ -20,6 +21,8 @@ use std::time::Duration;
 
 pub use self::address::AddressClass;
 pub use self::clients::{ClientOptions, Clients, NetworkError, authority, describe_client_error};
+#[doc(hidden)]
+pub use self::crypto::{ensure_crypto_provider, ring_provider};
 pub use self::custom_tls::CustomTls;
 pub use self::internal_host::{InternalHost, InternalHostError};
 #[doc(hidden)]

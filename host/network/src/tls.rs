@@ -39,7 +39,7 @@ pub fn identity(
         .map_err(|_| "the key must be in PEM format, without a passphrase")?;
     let keys = match CryptoProvider::get_default() {
         Some(provider) => provider.key_provider,
-        None => rustls::crypto::ring::default_provider().key_provider,
+        None => crate::ring_provider().key_provider,
     };
     let key = keys.load_private_key(key).map_err(
         |_| "the key is unsupported; use RSA with 2048 to 4096 bits, P-256, P-384 or Ed25519",
@@ -145,9 +145,12 @@ mod tests {
         store.add_parsable_certificates(roots.clone());
         let verifier = trusting(
             roots,
-            WebPkiServerVerifier::builder(Arc::new(store))
-                .build()
-                .unwrap(),
+            WebPkiServerVerifier::builder_with_provider(
+                Arc::new(store),
+                crate::ring_provider().into(),
+            )
+            .build()
+            .unwrap(),
         );
         for (certificate, name, expected) in [
             (&valid, "server", "Ok("),

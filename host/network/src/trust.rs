@@ -57,8 +57,7 @@ impl Trust {
     /// Fails if the crypto provider of the process supports no safe version of TLS.
     pub fn into_config(self) -> Result<ClientConfig, Error> {
         let provider = CryptoProvider::get_default().cloned();
-        let provider =
-            provider.unwrap_or_else(|| Arc::new(rustls::crypto::ring::default_provider()));
+        let provider = provider.unwrap_or_else(|| Arc::new(crate::ring_provider()));
         let has_files = !self.files.is_empty();
         let mut config = ClientConfig::builder_with_provider(provider.clone())
             .with_safe_default_protocol_versions()?

@@ -261,7 +261,7 @@ fn header(
 ) -> Result<(HeaderName, HeaderValue), Fault> {
     let header_name = HeaderName::from_bytes(name.as_bytes())
         .map_err(|_| generic_fault(format!("{name:?} is not a valid header name")))?;
-    let value = HeaderValue::from_str(value).map_err(|_| {
+    let value = HeaderValue::from_bytes(value.as_bytes()).map_err(|_| {
         generic_fault(format!(
             "the header `{header_name}` has a value with a control character; remove the character"
         ))

@@ -4,7 +4,7 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use configurator_core::kubernetes_call::{PAGE_SIZE, path_segment};
+use configurator_core::kubernetes_call::PAGE_SIZE;
 use configurator_core::request::{
     Inquiry, KubernetesRequest, KubernetesVerb, ObjectKey, ObjectRef, api_version,
 };
@@ -201,10 +201,10 @@ impl Query {
             &self.key.namespace,
         );
         if !self.is_list() {
-            let name = path_segment(&self.key.name);
+            let name = &self.key.name;
             let found = match &self.part {
-                Part::Subresource(subresource, _) => api.get_subresource(subresource, &name).await,
-                _ => api.get(&name).await,
+                Part::Subresource(subresource, _) => api.get_subresource(subresource, name).await,
+                _ => api.get(name).await,
             };
             objects::if_exists(found)?.into_iter().for_each(visit);
             return Ok(());

@@ -438,9 +438,7 @@ impl Finalizer {
             };
             let patch = Patch::Merge(&patch);
             let write = self.cache.begin_write(&self.resource, key, None);
-            let patched = api
-                .patch_metadata(&objects::path_segment(&key.name), &params, &patch)
-                .await;
+            let patched = api.patch_metadata(&key.name, &params, &patch).await;
             match &patched {
                 Ok(object) => write.finish_at(
                     object

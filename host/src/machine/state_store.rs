@@ -535,7 +535,7 @@ impl StateStore {
     /// Fails if the API request fails.
     pub(crate) async fn uid(&self, key: &ObjectRef) -> Result<Option<String>, Fault> {
         let api = objects::api_for(self.client.clone(), &self.resource, &key.namespace);
-        let object = objects::if_exists(api.get_metadata(&objects::path_segment(&key.name)).await);
+        let object = objects::if_exists(api.get_metadata(&key.name).await);
         let object =
             object.map_err(|error| fault_of(&format!("the object {key}"), false, &error))?;
         Ok(object.and_then(|object| object.metadata.uid))

@@ -44,10 +44,7 @@ impl RunContext {
             };
             let api = objects::api_for(self.client.clone(), &self.resource, &key.namespace);
             let write = self.cache.begin_write(&self.resource, key, None);
-            match api
-                .patch_metadata(&objects::path_segment(&key.name), &params, &patch)
-                .await
-            {
+            match api.patch_metadata(&key.name, &params, &patch).await {
                 Ok(written) => {
                     write.finish_at(&written.metadata.resource_version.unwrap_or_default())
                 }

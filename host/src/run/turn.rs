@@ -245,6 +245,10 @@ async fn await_while_polling_leaves<T>(
 }
 
 impl MachineRun {
+    #[expect(
+        clippy::result_large_err,
+        reason = "the value of a success is larger still"
+    )]
     async fn start(parts: TurnParts) -> Result<Self, (TurnEnd, Option<Box<MachineMemory>>)> {
         let TurnParts {
             cause,

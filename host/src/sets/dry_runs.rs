@@ -12,7 +12,7 @@ use serde_json::Value;
 use super::requests::{Target, document};
 use super::updates::Update;
 use crate::cluster::faults::fault_of;
-use crate::objects::{WrittenObject, apply_patch, path_segment};
+use crate::objects::{WrittenObject, apply_patch};
 
 /// The maximum number of dry runs that narrow down one group of suspects.
 const MAX_DRY_RUNS: usize = 64;
@@ -39,7 +39,7 @@ impl Update<'_> {
             let without = |additions: &[Addition<'_>]| {
                 let patch = Patch::Merge(json_patch::diff(live, &edits.applied_without(additions)));
                 let request = self.requests().patch(
-                    &path_segment(self.member.0.name()),
+                    self.member.0.name(),
                     &PatchParams::default().dry_run(),
                     &patch,
                 );
@@ -85,9 +85,7 @@ impl Update<'_> {
             let patch =
                 apply_patch(self.marked(&document(&body)?, Target::Present(self.uid, None))?);
             let params = PatchParams::apply(&self.manager).force().dry_run();
-            Ok(self
-                .requests()
-                .patch(&path_segment(self.member.0.name()), &params, &patch))
+            Ok(self.requests().patch(self.member.0.name(), &params, &patch))
         };
         self.fewest(drift, keeping).await
     }

@@ -143,7 +143,7 @@ fn server_config(data: &Data, stem: &str) -> Result<ServerConfig, BoxError> {
     let key = PrivateKeyDer::from_pem_slice(&pem(data, &format!("{stem}.key")));
     let key = key.map_err(|_| format!("{stem}.key must hold a private key in PEM"))?;
     let builder =
-        ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+        ServerConfig::builder_with_provider(Arc::new(configurator_network::ring_provider()));
     Ok(builder
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()

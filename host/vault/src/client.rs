@@ -13,7 +13,6 @@ use percent_encoding::percent_decode_str;
 use reqwest::header::{HeaderValue, LOCATION, RETRY_AFTER};
 use reqwest::{Certificate, Method, Proxy, Url};
 pub use response::VaultResponse;
-use rustls::crypto::CryptoProvider;
 
 use crate::failure::{Cause, VaultFailure};
 use crate::options::{SecretText, VaultOptions};
@@ -69,11 +68,7 @@ impl Request<'_> {
 impl Client {
     /// Creates a client with these options, without connecting.
     pub fn new(options: &VaultOptions) -> Result<Self, VaultError> {
-        // The client would panic without a crypto provider.
-        if CryptoProvider::get_default().is_none() {
-            // An error means that other code has just installed a provider.
-            let _ = rustls::crypto::ring::default_provider().install_default();
-        }
+        configurator_network::ensure_crypto_provider();
         if options.addresses.is_empty() {
             return Err(VaultError::NoAddress);
         }
@@ -90,7 +85,7 @@ impl Client {
             .as_deref()
             .filter(|namespace| !namespace.is_empty())
             .map(|namespace| {
-                HeaderValue::from_str(namespace)
+                HeaderValue::from_bytes(namespace.as_bytes())
                     .map_err(|_| VaultError::Namespace(namespace.to_owned()))
             })
             .transpose()?;

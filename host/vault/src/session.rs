@@ -533,7 +533,7 @@ fn credential(text: Option<&SecretText>, file: Option<&Path>) -> Result<SecretTe
 }
 
 fn header(token: &SecretText, subject: &str) -> Result<HeaderValue, Fault> {
-    let mut value = HeaderValue::from_str(token.reveal())
+    let mut value = HeaderValue::from_bytes(token.reveal().as_bytes())
         .ok()
         .filter(|value| !value.is_empty())
         .ok_or_else(|| {

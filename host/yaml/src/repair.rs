@@ -39,9 +39,6 @@ impl Repairer {
             ErrorKind::PlainScalarStartsWithDashFlowIndicator => {
                 Some(format!("{before}'-'{}", after.strip_prefix('-')?))
             }
-            ErrorKind::InvalidQuotedScalarIndent | ErrorKind::TabInIndentation => {
-                self.indent_string(text, before)
-            }
             // `"it\'s"`
             ErrorKind::UnknownQuotedScalarEscape => {
                 let (string, after) = after.split_at_checked(quoted_length(after)?)?;
@@ -58,17 +55,6 @@ impl Repairer {
             ErrorKind::TabInBlockIndentation => self.indent_tabs(text, before),
             _ => None,
         }
-    }
-
-    /// Indents the continuation lines of the quoted string in which `prefix` ends. Their indentation is not part of the value.
-    fn indent_string(&mut self, text: &str, prefix: &str) -> Option<String> {
-        let unclosed = tree::parser(prefix.trim_ascii_end()).find_map(Result::err)?;
-        let (before, rest) = text.split_at_checked(unclosed.marker().byte_offset()?)?;
-        let (string, after) = rest.split_at_checked(quoted_length(rest)?)?;
-        let indent = unclosed.marker().col() + 1;
-        self.spend(string.lines().count().checked_mul(indent)?)?;
-        let indented = string.replace('\n', &format!("\n{}", " ".repeat(indent)));
-        (indented != string).then(|| format!("{before}{indented}{after}"))
     }
 
     /// Puts spaces before the tabs that indent the lines in brackets, as in pasted JSON. Starts at the line in which `prefix` ends.

@@ -39,7 +39,9 @@ impl<'a> Scalar<'a> {
     ) -> Result<Self, Error> {
         let standard_tag = tag.and_then(|tag| tag.suffix_in_namespace(STANDARD_TAGS));
         let meaning = match standard_tag.as_deref() {
-            None if tag.is_none() && style == ScalarStyle::Plain => Meaning::of(&text),
+            None if tag.is_none() && matches!(style, ScalarStyle::Plain { .. }) => {
+                Meaning::of(&text)
+            }
             Some("merge") if text == "<<" => Meaning::Merge,
             Some("binary") => {
                 let bytes = STANDARD.decode(String::from_iter(text.split_ascii_whitespace()));

@@ -136,7 +136,7 @@ fn a_file_over_a_limit_is_refused() {
         format!("- &a0 a\n{}", String::from_iter(doublings)),
         format!("- &a {}\n{}", "a".repeat(1 << 16), "- *a\n".repeat(2_000)),
         format!("{}{{a: {}}}{}", "{<<: ".repeat(100), "a".repeat(1 << 20), "}".repeat(100)),
-        "- 'a\nb'\n".repeat(100_000),
+        "- 'a'# b\n".repeat(100_000),
     ]));
 }
 

@@ -122,7 +122,10 @@ impl<'a> Builder<'a, '_> {
     fn event(&mut self) -> Result<Option<(Event<'a>, Position)>, Failure> {
         while let Some(parsed) = self.parser.next_event() {
             match parsed.map_err(|error| Failure::Syntax(Box::new(error)))? {
-                (Event::SequenceEnd | Event::MappingEnd | Event::StreamEnd, _) => break,
+                (
+                    Event::SequenceEnd { .. } | Event::MappingEnd { .. } | Event::StreamEnd { .. },
+                    _,
+                ) => break,
                 (event, span) if event.is_node() => {
                     return Ok(Some((event, self.start.of(&span.start))));
                 }
@@ -143,7 +146,12 @@ impl<'a> Builder<'a, '_> {
         let local_tag = event.tag().filter(|tag| tag.handle() == "!");
         let local_tag = local_tag.map(|tag| tag.suffix().to_owned());
         let (mut content, size) = match event {
-            Event::Scalar(text, style, _, tag) => {
+            Event::Scalar {
+                value: text,
+                style,
+                tag,
+                ..
+            } => {
                 let size = Size {
                     values: 1,
                     bytes: text.len(),
@@ -152,9 +160,9 @@ impl<'a> Builder<'a, '_> {
                 let scalar = Scalar::new(text, style, tag.as_deref()).map_err(located)?;
                 (Content::Scalar(scalar), size)
             }
-            Event::Alias(anchor) => self.alias(anchor, depth).map_err(located)?,
+            Event::Alias { anchor_id, .. } => self.alias(anchor_id, depth).map_err(located)?,
             _ if depth == MAX_DEPTH => return Err(located(limits::too_deep()).into()),
-            Event::SequenceStart(..) => self.list(depth + 1)?,
+            Event::SequenceStart { .. } => self.list(depth + 1)?,
             _ => self.map(depth + 1)?,
         };
         if let Some(tag) = local_tag {

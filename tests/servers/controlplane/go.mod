@@ -1,6 +1,6 @@
 module configurator.dev/tests/controlplane
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/onsi/ginkgo/v2 v2.28.1

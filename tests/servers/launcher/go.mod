@@ -1,3 +1,3 @@
 module configurator.dev/tests/launcher
 
-go 1.26.0
+go 1.27.0

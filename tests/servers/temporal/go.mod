@@ -1,6 +1,6 @@
 module configurator.dev/tests/temporal
 
-go 1.26.8
+go 1.27.0
 
 require (
 	go.temporal.io/sdk v1.50.0

@@ -1,6 +1,6 @@
 module configurator.dev/tests/vault
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/hashicorp/go-hclog v1.5.0

@@ -238,7 +238,7 @@ impl Interceptor for CrashAtWrite {
         let take = |remaining: usize| remaining.checked_sub(1);
         match self
             .remaining
-            .fetch_update(Ordering::SeqCst, Ordering::SeqCst, take)
+            .try_update(Ordering::SeqCst, Ordering::SeqCst, take)
         {
             Err(_) => std::future::pending().await,
             Ok(1) if !self.is_after_write => self.hang().await,

@@ -322,7 +322,7 @@ fn doctor_explains_how_to_fix_each_problem() -> Result<()> {
         ! python3: not found; to build modules in Python or C, install it and add it to PATH
         ! kubectl: not found; to fetch recordings, install it and add it to PATH
         ! interpreters: no module folder has javascript_interpreter.wasm; run `configurator build --builtin javascript`, which needs Node.js, or extract the whole archive of a release
-        ! charts: no module folder has chart.wasm; run `configurator build --builtin chart`, which needs Go 1.26, or extract the whole archive of a release
+        ! charts: no module folder has chart.wasm; run `configurator build --builtin chart`, which needs Go 1.27, or extract the whole archive of a release
         ✓ cache: 0 compiled modules
         ✓ cluster: Kubernetes v1.33.0+configurator
         ✓ clock: within 10 s of the API server

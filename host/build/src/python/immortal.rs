@@ -132,8 +132,8 @@ impl Memory {
                     continue;
                 };
                 let mut numbers = [0; NUMBERS];
-                for (number, bytes) in numbers.iter_mut().zip(inner.chunks_exact(4)) {
-                    *number = u32::from_le_bytes(bytes.try_into().ok()?);
+                for (number, bytes) in numbers.iter_mut().zip(inner.as_chunks().0) {
+                    *number = u32::from_le_bytes(*bytes);
                 }
                 return Some(numbers);
             }

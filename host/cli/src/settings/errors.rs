@@ -67,7 +67,10 @@ pub fn explain(error: figment::Error) -> anyhow::Error {
         kind => kind.to_string().trim_end().to_owned(),
     };
     let setting = error.path.join(".");
-    let source = error.metadata.and_then(|metadata| metadata.source);
+    let source = error
+        .origins()
+        .first()
+        .and_then(|origin| origin.metadata.source.as_ref());
     match (source, setting.as_str()) {
         (Some(Source::File(file)), "") => anyhow::anyhow!("{}: {problem}", file.display()),
         (Some(Source::File(file)), _) => {

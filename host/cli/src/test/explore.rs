@@ -43,7 +43,7 @@ struct Fault {
 
 impl Fault {
     fn to_step(&self, number: usize) -> Value {
-        let resource = Some(("resource", &self.resource)).filter(|_| !self.resource.is_empty());
+        let resource = (!self.resource.is_empty()).then_some(("resource", &self.resource));
         let filter = BTreeMap::from_iter([("verb", &self.verb)].into_iter().chain(resource));
         let fault = json!({
             "configurators": [self.configurator], "target": self.target, "match": filter, "do": self.effect, "after": self.after,

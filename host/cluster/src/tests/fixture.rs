@@ -80,13 +80,20 @@ impl Fixture {
     pub fn replace_authority(&self) {
         let mut users = RootCertStore::empty();
         users.add_parsable_certificates(self.users.iter().map(|user| user.cert.der().clone()));
-        let verifier = WebPkiClientVerifier::builder(Arc::new(users)).allow_unauthenticated();
+        let verifier = WebPkiClientVerifier::builder_with_provider(
+            Arc::new(users),
+            configurator_network::ring_provider().into(),
+        )
+        .allow_unauthenticated();
         let own = pair();
         let key = PrivateKeyDer::Pkcs8(own.signing_key.serialize_der().into());
-        let mut config = ServerConfig::builder()
-            .with_client_cert_verifier(verifier.build().unwrap())
-            .with_single_cert(vec![own.cert.der().clone()], key)
-            .unwrap();
+        let mut config =
+            ServerConfig::builder_with_provider(configurator_network::ring_provider().into())
+                .with_safe_default_protocol_versions()
+                .unwrap()
+                .with_client_cert_verifier(verifier.build().unwrap())
+                .with_single_cert(vec![own.cert.der().clone()], key)
+                .unwrap();
         config.alpn_protocols = vec![b"h2".to_vec()];
         self.state().tls = Some(Arc::new(config).into());
         self.write("ca", &own.cert.pem());

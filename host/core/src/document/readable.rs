@@ -65,8 +65,10 @@ pub(super) fn inexact_integer(text: &str) -> Option<&str> {
     /// Every integer with fewer digits fits into `i64`.
     const DIGITS: usize = 19;
     // Few texts pass this check, which looks at a fraction of the bytes. Such a run of digits covers one whole chunk.
-    let mut chunks = text.as_bytes().chunks_exact(DIGITS.div_ceil(2));
-    chunks.find(|chunk| chunk.iter().all(u8::is_ascii_digit))?;
+    let (chunks, _) = text.as_bytes().as_chunks::<{ DIGITS.div_ceil(2) }>();
+    chunks
+        .iter()
+        .find(|chunk| chunk.iter().all(u8::is_ascii_digit))?;
     scalars(text).map(|(_, value)| value).find(|value| {
         value.len() >= DIGITS
             && !value.contains(['"', '.', 'e', 'E'])

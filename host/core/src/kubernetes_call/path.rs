@@ -183,7 +183,8 @@ pub(super) fn append_query(url: &mut String, query: &[(&str, &str)]) {
     }
 }
 
-/// Encodes the name of an object for a URL. The names of some kinds, such as Roles, may contain almost any character.
+/// Encodes the name of an object for a URL. The names of some kinds, such as Roles, may contain almost any character. kube encodes
+/// names itself, so pass it the plain name.
 #[must_use]
 pub fn path_segment(name: &str) -> std::borrow::Cow<'_, str> {
     utf8_percent_encode(name, SEGMENT).into()

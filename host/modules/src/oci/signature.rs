@@ -237,7 +237,7 @@ impl Signer {
             return false;
         };
         let signed = signature.signed_bytes();
-        let algorithms = rustls::crypto::ring::default_provider().signature_verification_algorithms;
+        let algorithms = configurator_network::ring_provider().signature_verification_algorithms;
         let verifies = |algorithm: &&dyn rustls::pki_types::SignatureVerificationAlgorithm| {
             key.verify_signature(*algorithm, &signed, &bytes).is_ok()
         };

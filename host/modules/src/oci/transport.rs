@@ -460,7 +460,7 @@ fn redirect(method: &Method, response: &Response) -> Result<Option<Url>, Registr
 
 /// Returns a header value that is marked as sensitive.
 fn sensitive_header(text: &str) -> Result<HeaderValue, RegistryError> {
-    let value = HeaderValue::from_str(text);
+    let value = HeaderValue::from_bytes(text.as_bytes());
     let mut value = value.map_err(|_| {
         RegistryError::Malformed(
             "the registry's token server returned a token that is not valid in a header".to_owned(),

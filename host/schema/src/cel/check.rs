@@ -103,10 +103,13 @@ const FUNCTIONS: &[&str] = &[
     "value",
 ];
 
-/// Returns whether the target of a call is a part of the function's name, as in `optional.of(x)`.
+/// Returns whether the function of a call has a namespace, as in `optional.of(x)`.
 pub(super) fn is_qualified(call: &CallExpr) -> bool {
-    let Some(Expr::Ident(namespace)) = call.target.as_ref().map(|target| &target.expr) else {
-        return false;
+    let namespace = match call.target.as_ref().map(|target| &target.expr) {
+        Some(Expr::Ident(namespace)) => namespace,
+        Some(_) => return false,
+        // Macros such as `optMap` expand to calls with the whole name.
+        None => return call.func_name.starts_with("optional."),
     };
     match (namespace.as_str(), call.func_name.as_str()) {
         ("optional", "none" | "of" | "ofNonZeroValue")

@@ -8,7 +8,7 @@ use cel::{
     objects::OptionalValue,
 };
 
-use super::library::{text, to_result};
+use super::library::{check_added, text, to_result};
 use crate::{format, metadata, names};
 
 macro_rules! formats {
@@ -28,7 +28,7 @@ pub(super) fn register(env: &mut Env) {
     // Registration fails only for a duplicate name.
     for (name, function) in FORMATS {
         let name = format!("format.{name}");
-        let _ = env.add_overload(&name, &name, Vec::new(), *function);
+        check_added(env.add_overload(&name, &name, Vec::new(), *function));
     }
     let named: Function = |args| {
         let name = text(&args, 0)?;
@@ -38,14 +38,14 @@ pub(super) fn register(env: &mut Env) {
         let error = error(&text(&args, 0)?, &text(&args, 1)?);
         to_result(optional(error.map(|error| vec![error].into())))
     };
-    let _ = env.add_overload("format.named", "format.named", vec![STRING_TYPE], named);
-    let _ = env.add_member_overload(
+    check_added(env.add_overload("format.named", "format.named", vec![STRING_TYPE], named));
+    check_added(env.add_member_overload(
         "validate",
         "format.validate",
         STRING_TYPE,
         vec![STRING_TYPE],
         validate,
-    );
+    ));
 }
 
 /// Returns whether `format.NAME` is a function.

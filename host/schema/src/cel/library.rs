@@ -21,13 +21,12 @@ pub(super) type CallResult<'b, 'v> = Result<CowVal<'b, 'v>, ExecutionError>;
 /// Builds the environment with all functions that rules may call.
 pub(super) fn environment() -> Env {
     let mut env = Env::stdlib();
-    // A duplicate name would be a bug in this table. The first registration wins.
-    let _ = env.add_extension(extensions::strings);
+    check_added(env.add_extension(extensions::strings));
     for (name, id, target, args, function) in members() {
-        let _ = env.add_member_overload(name, id, target, args, function);
+        check_added(env.add_member_overload(name, id, target, args, function));
     }
     for (name, id, function) in globals() {
-        let _ = env.add_overload(name, id, vec![STRING_TYPE], function);
+        check_added(env.add_overload(name, id, vec![STRING_TYPE], function));
     }
     let sets: [(&str, Function); 3] = [
         ("sets.contains", |a| compare_sets(&a, is_superset)),
@@ -39,11 +38,16 @@ pub(super) fn environment() -> Env {
         }),
     ];
     for (name, function) in sets {
-        let _ = env.add_overload(name, name, vec![LIST_TYPE, LIST_TYPE], function);
+        check_added(env.add_overload(name, name, vec![LIST_TYPE, LIST_TYPE], function));
     }
     super::formats::register(&mut env);
     super::meter::register(&mut env);
     env
+}
+
+/// Checks that the environment has accepted a function. A conflict with one of the standard library would be a bug in our tables.
+pub(super) fn check_added<T, E: std::fmt::Debug>(result: Result<T, E>) {
+    debug_assert!(result.is_ok(), "{:?}", result.err());
 }
 
 type Member = (&'static str, &'static str, Type, Vec<Type>, Function);

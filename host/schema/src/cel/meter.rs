@@ -13,6 +13,8 @@ use cel::{
 };
 use regex::RegexBuilder;
 
+use super::library::check_added;
+
 /// Charges the size of an operand.
 pub(super) const OPERAND: &str = "@operand";
 /// Charges the range of a loop. The second argument is the cost of the body, which the meter charges for each iteration.
@@ -129,11 +131,10 @@ pub(super) fn register(env: &mut Env) {
         }),
         (PATTERN, |args| charge_argument(args, Meter::charge_pattern)),
     ];
-    // Registration fails only for a duplicate name.
     for (name, function) in functions {
-        let _ = env.add_overload(name, name, vec![DYN_TYPE], function);
+        check_added(env.add_overload(name, name, vec![DYN_TYPE], function));
     }
-    let _ = env.add_overload(RANGE, RANGE, vec![DYN_TYPE, DYN_TYPE], range);
+    check_added(env.add_overload(RANGE, RANGE, vec![DYN_TYPE, DYN_TYPE], range));
 }
 
 fn range<'b, 'v>(mut args: Vec<CowVal<'b, 'v>>) -> Result<CowVal<'b, 'v>, ExecutionError> {

@@ -14,10 +14,11 @@ const NODE_COST: usize = 8;
 /// The variable in which macros such as `map` collect their result.
 const ACCUMULATOR: &str = "@result";
 /// The functions that wrap a value in an optional.
-const OPTIONAL_FUNCTIONS: [&str; 4] = [
+const OPTIONAL_FUNCTIONS: [&str; 5] = [
     operators::OPT_SELECT,
     operators::OPT_INDEX,
     "of",
+    "optional.of",
     "ofNonZeroValue",
 ];
 

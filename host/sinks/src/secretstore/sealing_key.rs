@@ -149,7 +149,6 @@ fn create_key_file(
 mod tests {
     use std::cell::RefCell;
     use std::io;
-    use std::os::unix::fs::MetadataExt as _;
 
     use super::*;
 

@@ -71,7 +71,7 @@ impl Collection {
             ..PatchParams::default()
         };
         self.0
-            .patch(&objects::path_segment(name), &params, &Patch::Merge(patch))
+            .patch(name, &params, &Patch::Merge(patch))
             .await
             .map(drop)
     }

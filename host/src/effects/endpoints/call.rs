@@ -235,7 +235,7 @@ impl<'a> Call<'a> {
         };
         let converted = signed.and_then(|Signed { headers, signature }| {
             let headers = headers.into_iter().map(|(name, value)| {
-                let mut value = HeaderValue::try_from(value).ok()?;
+                let mut value = HeaderValue::from_bytes(value.as_bytes()).ok()?;
                 value.set_sensitive(true);
                 Some((name.parse().ok()?, value))
             });

@@ -252,7 +252,7 @@ mod tests {
                     }
                 };
                 prop_assert_eq!(status, 200);
-                prop_assert!(values.iter().all(|value| HeaderValue::from_str(value).is_ok()), "{:?}", values);
+                prop_assert!(values.iter().all(|value| HeaderValue::from_bytes(value.as_bytes()).is_ok()), "{:?}", values);
             }
         }
     }

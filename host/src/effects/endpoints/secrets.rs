@@ -65,7 +65,8 @@ impl LoadedCredentials {
         {
             let name =
                 HeaderName::from_bytes(name.as_bytes()).map_err(|error| error.to_string())?;
-            let mut value = HeaderValue::from_str(&text).map_err(|error| error.to_string())?;
+            let mut value =
+                HeaderValue::from_bytes(text.as_bytes()).map_err(|error| error.to_string())?;
             value.set_sensitive(true);
             credentials.header = Some((name, value));
             // A short part would match everywhere, so it is redacted only within the whole value.

@@ -216,8 +216,10 @@ impl StateStore {
         };
         let api = objects::api_for(self.client.clone(), &self.resource, &key.namespace);
         let write = self.cache.begin_write(&self.resource, key, None);
-        let (name, patch) = (objects::path_segment(&key.name), Patch::Merge(&patch));
-        match api.patch_status(&name, &params, &patch).await {
+        match api
+            .patch_status(&key.name, &params, &Patch::Merge(&patch))
+            .await
+        {
             Ok(object) => write.finish_at(&object.metadata.resource_version.unwrap_or_default()),
             Err(error) => {
                 write.fail(&error);

@@ -16,7 +16,7 @@ use parking_lot::Mutex;
 use serde_json::json;
 
 use super::Origins;
-use crate::objects::{self, hash};
+use crate::objects::hash;
 use crate::records::seal::HostKey;
 
 /// The time for which the host writes no mark in a namespace after a refusal.
@@ -128,7 +128,7 @@ impl Marks {
             ..PatchParams::default()
         };
         let written = api
-            .patch_metadata(&objects::path_segment(name), &params, &Patch::Merge(&patch))
+            .patch_metadata(name, &params, &Patch::Merge(&patch))
             .await?;
         Ok(written.metadata.resource_version.unwrap_or_default())
     }

@@ -120,7 +120,7 @@ async fn delete_configurators(info: &ConnectionInfo) -> Result<()> {
 
 /// Returns the calls per run so far, from the metrics at this address.
 pub async fn calls_per_run(address: SocketAddr) -> Result<f64> {
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    configurator_host::network::ensure_crypto_provider();
     let client = reqwest::Client::builder()
         .tls_certs_only([])
         .no_proxy()

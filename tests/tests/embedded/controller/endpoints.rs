@@ -34,16 +34,23 @@ struct Server {
 
 impl Server {
     async fn start() -> Result<Arc<Self>> {
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        configurator_host::network::ensure_crypto_provider();
         let pair = || rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]);
         let (own, users) = (pair()?, [pair()?, pair()?]);
         let mut roots = rustls::RootCertStore::empty();
         roots.add_parsable_certificates(users.iter().map(|user| user.cert.der().clone()));
-        let verifier = WebPkiClientVerifier::builder(Arc::new(roots)).allow_unauthenticated();
+        let verifier = WebPkiClientVerifier::builder_with_provider(
+            Arc::new(roots),
+            configurator_host::network::ring_provider().into(),
+        )
+        .allow_unauthenticated();
         let key = PrivateKeyDer::Pkcs8(own.signing_key.serialize_der().into());
-        let config = rustls::ServerConfig::builder()
-            .with_client_cert_verifier(verifier.build()?)
-            .with_single_cert(vec![own.cert.der().clone()], key)?;
+        let config = rustls::ServerConfig::builder_with_provider(
+            configurator_host::network::ring_provider().into(),
+        )
+        .with_safe_default_protocol_versions()?
+        .with_client_cert_verifier(verifier.build()?)
+        .with_single_cert(vec![own.cert.der().clone()], key)?;
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let server = Arc::new(Self {
             address: listener.local_addr()?.to_string(),

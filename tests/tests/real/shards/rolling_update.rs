@@ -58,7 +58,7 @@ impl Replica {
 
     /// Waits until the body at a path contains all parts.
     async fn until(&self, path: &str, parts: &[&str]) -> Result<()> {
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        configurator_host::network::ensure_crypto_provider();
         let client = reqwest::Client::builder().no_proxy().build()?;
         let mut body = String::new();
         let waited = polling::until(path, WAIT_TIMEOUT, async || {

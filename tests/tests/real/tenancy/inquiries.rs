@@ -67,10 +67,11 @@ impl RunObserver for Results {
 async fn start_kubelet(info: &ConnectionInfo) -> Result<u16> {
     let certificate = CertificateDer::from_pem_file(info.dir.join("server.crt"))?;
     let key = PrivateKeyDer::from_pem_file(info.dir.join("server.key"))?;
-    let tls = ServerConfig::builder_with_provider(rustls::crypto::ring::default_provider().into())
-        .with_safe_default_protocol_versions()?
-        .with_no_client_auth()
-        .with_single_cert(vec![certificate], key)?;
+    let tls =
+        ServerConfig::builder_with_provider(configurator_host::network::ring_provider().into())
+            .with_safe_default_protocol_versions()?
+            .with_no_client_auth()
+            .with_single_cert(vec![certificate], key)?;
     let (acceptor, listener) = (
         TlsAcceptor::from(Arc::new(tls)),
         TcpListener::bind("127.0.0.1:0").await?,

@@ -83,7 +83,7 @@ fn object() -> ObjectKey {
 #[test]
 fn the_engine_follows_the_specification() {
     std::thread::scope(|scope| {
-        for half in [b'0', b'1'] {
+        for half in *b"01" {
             scope.spawn(move || compare(half));
         }
     });

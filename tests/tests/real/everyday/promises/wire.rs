@@ -118,7 +118,7 @@ impl Wire {
             self.journal.lock().writes += 1;
             let losses = self
                 .losses
-                .fetch_update(Relaxed, Relaxed, |bits| Some(bits >> 1));
+                .try_update(Relaxed, Relaxed, |bits| Some(bits >> 1));
             if losses.is_ok_and(|bits| bits & 1 == 1) {
                 self.journal.note("  the response is lost".into());
                 return failure(504, "Timeout", "the response is lost");
