@@ -127,7 +127,7 @@ fn a_file_over_a_limit_is_refused() {
         line 19, column 15: the aliases repeat more than 1000000 values; use fewer aliases, or split the file
         line 1026, column 3: the aliases repeat more than 64 MiB; use fewer aliases, or split the file
         line 1, column 182: the merge keys repeat more than 64 MiB; use fewer merge keys, or split the file
-        line 20, column 1: invalid YAML: invalid indentation in multiline quoted scalar"#]].assert_eq(&show(&[
+        line 9, column 6: invalid YAML: comments must be separated from other tokens by whitespace"#]].assert_eq(&show(&[
         " ".repeat(MAX_BYTES + 1),
         "--- a\n".repeat(MAX_DOCUMENTS + 1),
         "- ".repeat(MAX_DEPTH + 1),

@@ -72,8 +72,8 @@ fn run_with_size_limit(sandbox: &Sandbox, kib: u32) -> Result<Output> {
 fn a_manifest_that_hits_a_full_disk_is_reported_and_resumes_where_it_stopped() -> Result<()> {
     let sandbox = Sandbox::new()?;
     sandbox.write("shop.yaml", &shop_manifest())?;
-    // A new store needs 1 MiB.
-    let output = run_with_size_limit(&sandbox, 900)?;
+    // A new store needs 72 KiB.
+    let output = run_with_size_limit(&sandbox, 40)?;
     expect![[r#"
         error: cannot open data/config.redb: File too large (os error 27). Check that its folder exists, is writable and has space left
     "#]].assert_eq(&String::from_utf8(output.stderr)?);
