@@ -180,7 +180,7 @@ fn a_tool_that_is_missing_is_named_with_the_command_that_installs_it() -> Result
             "javascript",
             expect![[r#"
             error: cannot build a module in JavaScript without Node.js: cannot find node
-            see https://nodejs.org/en/download, or, on Debian: sudo apt-get install nodejs npm
+            see https://nodejs.org/en/download
         "#]],
         ),
         (
