@@ -8,6 +8,7 @@
 This module also has the names that such a function needs from the rest of the SDK, so one `import` is enough.
 """
 
+import builtins
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
@@ -73,7 +74,6 @@ __all__ = [
 _Requests = list[wire.ResourceRequest]
 _Results = list[Result]
 _Kinds = list[discovery.Kind]
-_Objects = list[Object]
 
 
 class _Suspended(BaseException):
@@ -144,7 +144,7 @@ class Cluster:
         cached: bool | None = None,
         follow: Sequence[str] | None = None,
         metadata_only: bool = False,
-    ) -> _Objects:
+    ) -> builtins.list[Object]:
         """Returns the objects of a namespace, or of the whole cluster, that match the selectors."""
         kind = self._noted(kind)
         operation = kind.list(namespace, labels=labels, fields=fields, cached=cached, follow=follow, metadata_only=metadata_only)
