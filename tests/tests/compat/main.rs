@@ -13,3 +13,7 @@ mod first;
 mod format;
 mod modules;
 mod released;
+
+/// Runs the unit tests of a released project, after the edit that the upgrade guide names for today's Node.js.
+const NPM_TEST: &str =
+    "sed -i 's/node --test node_modules/node node_modules/' package.json; npm install; npm test";

@@ -86,7 +86,7 @@ fn a_build_explains_how_to_replace_an_old_sdk() -> Result<()> {
 fn sources_pass_their_unit_tests_with_todays_sdks() -> Result<()> {
     for (language, script) in [
         ("go", "go test ./..."),
-        ("javascript", "npm install; npm test"),
+        ("javascript", crate::NPM_TEST),
         ("python", "PYTHONPATH=sdk python3 -m unittest test_greeter"),
         ("c", "python3 -m venv .venv; sh sdk/test.sh ."),
     ] {

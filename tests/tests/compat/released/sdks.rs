@@ -11,7 +11,7 @@ fn go() -> Result<()> {
 
 #[test]
 fn javascript() -> Result<()> {
-    check("68d71fbf", "javascript", "npm install; npm test")
+    check("68d71fbf", "javascript", crate::NPM_TEST)
 }
 
 /// Building and compiling a Python module takes over a minute, so the full tier does that.
@@ -36,7 +36,7 @@ fn c() -> Result<()> {
 #[test]
 fn operators_pass_their_unit_tests() -> Result<()> {
     for (project, script) in [
-        ("typescript-operator", "npm install; npm test"),
+        ("typescript-operator", crate::NPM_TEST),
         (
             "python-operator",
             "python3 -m venv .venv; PYTHONPATH=sdk .venv/bin/python -m unittest",

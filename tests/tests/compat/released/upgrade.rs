@@ -275,12 +275,12 @@ mod every_later_project_builds_with_the_new_sdk {
 
     #[test]
     fn javascript() -> Result<()> {
-        check("javascript", "npm install; npm test")
+        check("javascript", crate::NPM_TEST)
     }
 
     #[test]
     fn typescript() -> Result<()> {
-        check("typescript", "npm install; npm test")
+        check("typescript", crate::NPM_TEST)
     }
 
     #[test]
