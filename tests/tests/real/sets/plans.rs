@@ -504,6 +504,7 @@ async fn check_deletion(scene: Scene) -> Result<()> {
             json!({"entries": [entry("c", "1")], "terminationPolicy": "DoNotTerminate"}),
         )
         .await?;
+    scene.until_state("web", "Ready").await?;
     scene.until_state("safe", "Ready").await?;
     scene
         .world
