@@ -54,7 +54,7 @@ pub struct CompilerProcess {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CompilerLimits {
     /// The memory limit in bytes, including memory that the allocator retains. A Python module, or a Go module with `k8s.io/api`, needs up
-    /// to about 560 MiB.
+    /// to about 470 MiB.
     pub memory: u64,
     /// The CPU time limit, in whole seconds. A Python module needs about 10 s.
     pub time: Duration,
@@ -125,8 +125,6 @@ impl CompilerProcess {
             .env("RAYON_NUM_THREADS", THREADS)
             // If the program uses mimalloc, reserved memory then counts toward the limit only when it is used.
             .env("MIMALLOC_ARENA_EAGER_COMMIT", "0")
-            // Freed memory counts until the allocator unmaps it, which it never does within an arena.
-            .env("MIMALLOC_DISALLOW_ARENA_ALLOC", "1")
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())

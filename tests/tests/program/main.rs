@@ -13,6 +13,7 @@ mod fixture;
 
 mod cache;
 mod chart_modules;
+mod compile_limits;
 mod conformance;
 mod console;
 mod crash;
