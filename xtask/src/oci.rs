@@ -38,19 +38,28 @@ pub fn create(
     Ok(())
 }
 
-/// Copies the loader and the shared libraries of a program to the same paths below `root`. A static program has none.
+/// Copies the loader and the shared libraries of a program to the same paths below `root`, and beside the C library. A static program has
+/// none.
 pub fn copy_libraries(shell: &Shell, program: &Path, root: &Path) -> Result<()> {
     let list = cmd!(shell, "ldd {program}")
         .ignore_status()
         .ignore_stderr()
         .read()?;
-    for library in list
-        .split_whitespace()
-        .filter_map(|word| word.strip_prefix('/'))
-    {
+    let libraries = list.split_whitespace();
+    let libraries = Vec::from_iter(libraries.filter_map(|word| word.strip_prefix('/')));
+    let system = libraries
+        .iter()
+        .find_map(|library| library.strip_suffix("/libc.so.6"));
+    for library in &libraries {
         cmd!(shell, "install -D /{library} {root}/{library}")
             .quiet()
             .run()?;
+        // The image has no `ld.so.cache`, without which the loader searches only the system's folders.
+        if let Some(system) = system {
+            cmd!(shell, "install -D -t {root}/{system} /{library}")
+                .quiet()
+                .run()?;
+        }
     }
     Ok(())
 }
