@@ -1,7 +1,7 @@
 // Package cronjob starts Jobs on a schedule.
 package cronjob
 
-//go:generate sh -c "go run sigs.k8s.io/controller-tools/cmd/controller-gen@v0.21.0 crd paths=./api/... output:stdout >definition.yaml"
+//go:generate sh -c "go run sigs.k8s.io/controller-tools/cmd/controller-gen@v0.23.0 crd paths=./api/... output:stdout >definition.yaml"
 //go:generate sh -c "configurator conversions placeholder >>definition.yaml"
 
 import (
