@@ -86,6 +86,10 @@ async fn requests_at_rest(
     count: usize,
 ) -> Result<[Vec<String>; 3]> {
     patch["watch"] = json!({"resyncPeriod": "3s"});
+    // This field holds the text of objects. In a real cluster, `kind` and `apiVersion` swap places between a watch and a list.
+    if cluster.is_some() && matches!(workload, Workload::Requests) {
+        patch["parameters"] = json!({"remedy": {"status": {"results": null}}});
+    }
     let mut stage = Stage::new(
         cluster,
         &format!("{workload:?}").to_lowercase(),
