@@ -54,7 +54,7 @@ pub struct CompilerProcess {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CompilerLimits {
     /// The memory limit in bytes, including memory that the allocator retains. A Python module, or a Go module with `k8s.io/api`, needs up
-    /// to about 470 MiB.
+    /// to about 530 MiB.
     pub memory: u64,
     /// The CPU time limit, in whole seconds. A Python module needs about 10 s.
     pub time: Duration,
