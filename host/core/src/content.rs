@@ -12,7 +12,10 @@ use crate::{field_manager, unreported};
 /// The digest excludes the generation because the server increments it on every change of the spec, including the Configurator's own
 /// changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
-pub struct ContentDigest {
+pub struct ContentDigest(Digests);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
+struct Digests {
     bytes: [u8; 16],
     /// The digest without the Configurator's finalizer. It differs from `bytes` if the server has recorded no manager for the finalizer,
     /// as for an object that was created with only a name.
@@ -41,26 +44,26 @@ impl ContentDigest {
             .filter(|_| !owned.iter().any(is_owned))
             .and_then(|finalizers| finalizer_field(finalizers, configurator));
         owned.extend(finalizer.as_ref().and_then(Value::as_object));
-        Self {
+        Self(Digests {
             bytes,
             before_finalizer: finalizer
                 .as_ref()
                 .map_or(bytes, |_| digest_without(object, &owned)),
-        }
+        })
     }
 
     /// Returns the bytes of the digest.
     #[must_use]
     pub const fn bytes(self) -> [u8; 16] {
-        self.bytes
+        self.0.bytes
     }
 
     /// Returns the digest that the object had before the host added its finalizer.
     pub(crate) const fn before_finalizer(self) -> Self {
-        Self {
-            bytes: self.before_finalizer,
-            ..self
-        }
+        Self(Digests {
+            bytes: self.0.before_finalizer,
+            ..self.0
+        })
     }
 }
 
