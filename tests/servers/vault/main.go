@@ -68,7 +68,7 @@ func run() error {
 	}
 	failed := make(chan error)
 	for _, address := range addresses {
-		if err := serve(address, store, lock, logger, failed); err != nil {
+		if err := serve(address, limitedStorage{store}, lock, logger, failed); err != nil {
 			return err
 		}
 	}
