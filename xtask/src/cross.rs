@@ -15,11 +15,11 @@ const TARGETS: [(&str, &str); 2] = [
     ("aarch64-unknown-linux-gnu", "aarch64-linux-gnu"),
 ];
 
-/// A script that runs zig. It drops the `--target` of the crate `cc`, because zig has other names for targets.
+/// A script that runs zig. It drops `--target` and `-march`, because zig has other names for targets and processors.
 const WRAPPER: &str = r#"#!/bin/sh
 for argument; do
   shift
-  case $argument in --target=*) ;; *) set -- "$@" "$argument" ;; esac
+  case $argument in --target=* | -march=*) ;; *) set -- "$@" "$argument" ;; esac
 done
 exec "$ZIG_PYTHON" -m ziglang COMMAND "$@"
 "#;
