@@ -64,6 +64,8 @@ export const browserRelay = await listen(
     const { url, method, headers } = incoming;
     if (!url.startsWith(`${base.origin}/`)) return outgoing.destroy();
     const forwarded = request(url, { method, headers, agent: false }, (response) => {
+      // The browser may have left meanwhile, and a pipeline to a closed stream throws.
+      if (outgoing.destroyed) return response.destroy();
       pipeline(response, outgoing.writeHead(response.statusCode, response.headers), () => {});
     });
     incoming.pipe(forwarded).on("error", () => outgoing.destroy());
