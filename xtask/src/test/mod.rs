@@ -213,13 +213,17 @@ fn test_sdks() -> Result<()> {
     languages::test(&languages::tools()?)
 }
 
-/// Checks the host as an embedder without default features builds it.
+/// Checks the host with the features that an embedder may choose instead of the default ones.
 fn check_features() -> Result<()> {
-    cargo::run(&[
-        "check",
-        "--package=configurator-host",
-        "--no-default-features",
-    ])
+    for features in ["", "http", "oci", "http,oci", "test-support"] {
+        cargo::run(&[
+            "check",
+            "--package=configurator-host",
+            "--no-default-features",
+            &format!("--features={features}"),
+        ])?;
+    }
+    Ok(())
 }
 
 fn rehearse_release() -> Result<()> {
