@@ -330,7 +330,8 @@ impl LiveSet {
             let was_applied = self.has_current_entry(key) && !super::jobs::can_complete(key);
             self.members.change_standing(key, |standing| {
                 (standing.rollout, standing.is_kept) = (None, false);
-                (standing.is_released, standing.has_finished) = (false, None);
+                (standing.is_released, standing.needs_seal) = (false, false);
+                standing.has_finished = None;
                 standing.needs_repair |= was_applied;
             });
             if super::jobs::is_job(key) {
@@ -390,6 +391,8 @@ impl LiveSet {
         let stays_dropped = desired.is_some_and(|(entry, _)| is_over(entry))
             && !is_unmarked((self.members.get(key)).and_then(|known| known.member.as_ref()));
         let is_released = is_unowned && !stays_dropped && self.has_released(key, object, seal_key);
+        let needs_seal =
+            is_released && key.partition().is_none() && self.has_released(key, object, None);
         let has_finished =
             (super::jobs::is_job(key) && self.desired.is_some() && desired.is_none())
                 .then(|| !matches!(health::health(object, false), Health::Waiting(_)));
@@ -397,7 +400,7 @@ impl LiveSet {
         let has_new_standing = self.members.change_standing(key, |standing| {
             (standing.rollout, standing.needs_repair) = (rollout, needs_repair);
             (standing.is_kept, standing.is_released) = (is_kept, is_released);
-            standing.has_finished = has_finished;
+            (standing.needs_seal, standing.has_finished) = (needs_seal, has_finished);
             standing.is_unseen &= is_unowned;
         });
         // Without the entries, the host cannot tell whether the content is right.

@@ -197,7 +197,15 @@ impl<'a> MemberRequests<'a> {
     ) -> Result<[AuthorizedOperation; 2], Fault> {
         let set_manager = field_manager::of_sets(self.configurator());
         let uid = text(live, "/metadata/uid");
-        let mut owned = managed_fields::owned_by(&set_manager, live);
+        let released = field_manager::of_released(self.configurator());
+        // An apply removes the fields that it omits, so a second release repeats those of the first.
+        let mut managers = (live.pointer("/metadata/managedFields").into_iter())
+            .flat_map(|entries| entries.as_array().into_iter().flatten());
+        let manager = match managers.any(|entry| text(entry, "/manager") == set_manager) {
+            true => &set_manager,
+            false => &released,
+        };
+        let mut owned = managed_fields::owned_by(manager, live);
         marks::remove(&mut owned);
         // The garbage collector would delete a member that still refers to its owner.
         self.remove_owner_reference(&mut owned);
@@ -211,7 +219,6 @@ impl<'a> MemberRequests<'a> {
         let mut unmark = request(KubernetesVerb::Apply, key, kind);
         unmark.body = Some(document(&json!({}))?);
         unmark.precondition = Some(precondition(uid, None));
-        let released = field_manager::of_released(self.configurator());
         Ok([
             self.authorize(transfer, &released)?,
             self.authorize(unmark, &set_manager)?,

@@ -7,6 +7,7 @@ use super::members::{KnownMember, Members};
 use super::observation::{Observation, Presence, RetryStatus};
 use super::plan::{Action, Budget, Wake};
 use super::pods;
+use super::standing::Standing;
 use crate::time::Timestamp;
 
 /// The state of a member that the host is removing.
@@ -150,18 +151,13 @@ impl<'a> Removal<'a> {
                         by: blocker.clone(),
                     }
                 }
-                _ => {
-                    let is_released = all
-                        .standing(key)
-                        .is_some_and(|standing| standing.is_released);
-                    self.step(
-                        (key, member, observation),
-                        (retains, is_released),
-                        actions,
-                        budget,
-                        wake,
-                    )
-                }
+                _ => self.step(
+                    (key, member, observation),
+                    (retains, all.standing(key)),
+                    actions,
+                    budget,
+                    wake,
+                ),
             };
             states.push(((*key).clone(), state));
         }
@@ -189,7 +185,7 @@ impl<'a> Removal<'a> {
     fn step(
         &self,
         (key, member, observation): (&MemberKey, &Member, &Observation),
-        (retains, is_released): (bool, bool),
+        (retains, standing): (bool, Option<&Standing>),
         actions: &mut Vec<Action>,
         budget: &mut Budget,
         wake: &mut Wake,
@@ -197,6 +193,12 @@ impl<'a> Removal<'a> {
         if observation.is_busy {
             return RemovalState::Busy;
         }
+        let is_released = standing.is_some_and(|standing| standing.is_released);
+        // A released member has no marks. It needs a second release only if its entry may return after the inventory has forgotten it.
+        let has_work = match retains {
+            true => self.is_prune && standing.is_some_and(|standing| standing.needs_seal),
+            false => is_released,
+        };
         let present = match &observation.found {
             Presence::Unknown => {
                 if let Some(state) = self.after_rejection(observation, wake) {
@@ -206,10 +208,8 @@ impl<'a> Removal<'a> {
                 return RemovalState::Busy;
             }
             Presence::Present(present) if present.carries_nonce_of(member) => present,
-            // A released member has no marks, so it needs no second release, and no watch would show its end.
-            Presence::Present(present) if is_released && !retains && !present.is_terminating => {
-                present
-            }
+            // No watch would show the end of a member without marks.
+            Presence::Present(present) if has_work && !present.is_terminating => present,
             // An unrelated object may have taken the name by now.
             Presence::NoKind | Presence::Absent | Presence::Present(_) => {
                 actions.push(Action::Forget(key.clone()));
@@ -217,7 +217,8 @@ impl<'a> Removal<'a> {
             }
         };
         let uid = || present.uid.clone();
-        if member.uid.as_ref() != Some(&present.uid) {
+        // A uid in the inventory would end the proof of the first release, before the seal replaces it.
+        if member.uid.as_ref() != Some(&present.uid) && !(retains && has_work) {
             actions.push(Action::Confirm(key.clone(), uid()));
             return RemovalState::Busy;
         }

@@ -21,6 +21,8 @@ pub struct Standing {
     pub is_kept: bool,
     /// True if the set has [released](crate::desired::released) the member, and may take it back.
     pub is_released: bool,
+    /// True if only the inventory proves that release, because the note on the object has no seal.
+    pub needs_seal: bool,
     /// True if the handler has read the member without getting this object, so that its entry is not meant for an object that exists.
     pub is_unseen: bool,
     /// True if the member was ready, and its namespace is being deleted. It then holds up no prune.

@@ -177,6 +177,37 @@ on_both!(
 );
 
 on_both!(
+    /// The member keeps its content while it has no entry, and is no foreign object when that returns.
+    a_member_that_a_successor_has_retained_returns,
+    async |scene: Scene| {
+        let retained = |text: &str| {
+            let mut retained = entry("retained", text);
+            retained["onDelete"] = json!("retain");
+            json!([entry("a", "1"), retained])
+        };
+        scene.configure(shorten).await?;
+        scene.owner("web", retained("1")).await?;
+        scene.until_state("web", "Ready").await?;
+        uninstall(&scene).await?;
+        scene.owner("web", json!([entry("a", "1")])).await?;
+        scene.configure(shorten).await?;
+        scene.until_state("web", "Ready").await?;
+        let dropped = scene.config_map("retained").await?.unwrap();
+        assert_eq!(dropped["data"]["text"], "1");
+
+        scene.owner("web", retained("2")).await?;
+        scene
+            .until_status("web", "both are ready", |status| status.ready == 2)
+            .await?;
+        let member = scene.config_map("retained").await?.unwrap();
+        assert_eq!(member["metadata"]["uid"], dropped["metadata"]["uid"]);
+        assert_eq!(member["data"]["text"], "2");
+        assert_eq!(member["metadata"]["annotations"].get(NOTE), None);
+        scene.world.stop().await
+    }
+);
+
+on_both!(
     /// The set returns before any handler runs, with its policy.
     a_successor_needs_no_set_to_take_over,
     async |scene: Scene| {

@@ -31,6 +31,8 @@ pub enum Act {
     KeepByLabel,
     /// Removes the entry of the claim.
     DropClaim,
+    /// Returns that entry.
+    ReturnClaim,
     Backup(bool),
     NewImage,
     Break,
@@ -85,13 +87,27 @@ impl History {
         let (mut steps, mut unseen) = (Vec::new(), BTreeSet::new());
         // The step that has created each live App.
         let (mut live, mut created) = (BTreeMap::<usize, usize>::new(), 0);
+        // The Apps whose claims may return. After a restore, a claim without an entry is foreign.
+        let (mut stateless, mut is_restored) = (BTreeSet::new(), false);
         while steps.len() < STEPS {
+            if let Some(app) = stateless.pop_first()
+                && live.contains_key(&app)
+                && !is_restored
+                && dice.one_in(2)
+            {
+                steps.push(Step {
+                    acts: vec![(app, Act::ReturnClaim)],
+                    begins: None,
+                    ends: None,
+                });
+            }
             let interruption =
                 (!steps.is_empty() && !dice.one_in(4)).then(|| Interruption::draw(dice, operator));
             let length = match interruption {
                 None | Some(Interruption::HandOver | Interruption::Restore(_)) => 1,
                 Some(_) => 1 + dice.below(3),
             };
+            is_restored |= matches!(interruption, Some(Interruption::Restore(_)));
             let (start, mut has_new_schedule) = (steps.len(), false);
             for index in 0..length {
                 let mut acts = Vec::new();
@@ -132,6 +148,7 @@ impl History {
                         if is_deletion && live.remove(&app).is_some_and(|at| at >= start) {
                             unseen.insert(app);
                         }
+                        stateless.extend((act == Act::DropClaim).then_some(app));
                         acts.push((app, act));
                     }
                 }

@@ -293,6 +293,7 @@ impl<'a> Play<'a> {
             Act::KeepData(keeps) => json!({"spec": {"keepData": keeps}}),
             Act::KeepByLabel => json!({"metadata": {"labels": {"keep": "true"}}}),
             Act::DropClaim => json!({"spec": {"isStateless": true}}),
+            Act::ReturnClaim => json!({"spec": {"isStateless": false}}),
             Act::Backup(backs_up) => json!({"spec": {"backup": backs_up}}),
             Act::NewImage => json!({"spec": {"image": format!("web:{now}")}}),
             Act::Break => json!({"spec": {"image": "broken"}}),
