@@ -517,3 +517,13 @@ fn the_finalizer_of_an_object_with_only_a_name_keeps_the_answer_to_an_equal_requ
     }
     Ok(())
 }
+
+#[test]
+fn a_failed_entry_names_its_option_as_the_language_does() -> Result<()> {
+    let scenario =
+        "objects: [{apiVersion: v1, kind: ConfigMap, metadata: {namespace: shop, name: a}}]";
+    let (_, text) = printed(Operator::python(MANAGES, GREETS)?.simulate(scenario)?)?;
+    assert!(text.contains("set `on_existing` to"), "{text}");
+    assert!(!text.contains("on-existing"), "{text}");
+    Ok(())
+}

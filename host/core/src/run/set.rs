@@ -52,7 +52,8 @@ impl Run {
             SetOutcome::Waiting { wake_at } => Step::Pause(Pause::Members {
                 after: wake_at.map(|at| at.since(now)),
             }),
-            SetOutcome::Failed(failure) | SetOutcome::Refused(failure) => {
+            SetOutcome::Failed(mut failure) | SetOutcome::Refused(mut failure) => {
+                self.module.spelling().apply(&mut failure.fault.message);
                 self.set = SetProgress::None;
                 self.handle_failure(failure)
             }
