@@ -26,6 +26,7 @@ use crate::module::Module;
 use crate::options::LogLimits;
 use crate::reads::{Mailbox, ReadPort};
 use crate::report::CallReport;
+use crate::shares::CallMeter;
 use crate::slots::Slots;
 use crate::state::CallState;
 use crate::ticker::Ticker;
@@ -45,6 +46,7 @@ pub(crate) struct PendingCall {
     pub(crate) mailbox: Arc<Mailbox>,
     pub(crate) log: LogSink,
     pub(crate) keys: CallKeys,
+    pub(crate) meter: Arc<CallMeter>,
 }
 
 /// The instance or memory that an attempt starts with.
@@ -196,13 +198,14 @@ impl Caller {
             log,
             keys,
             mailbox,
+            meter,
         } = call;
         let stopwatch = Stopwatch::start();
         let _running = self.ticker.running();
         let log = CallLog::new(self.log_limits, log.clone());
         let context = &input.context;
         let features = module.metadata.features;
-        let random = Random::for_call(input, *keys, features);
+        let random = Random::for_call(input, *keys, features, Arc::clone(meter));
         let (mut store, live, calls) = match start {
             Start::New(memory) => {
                 let wasi = Wasi::new(context.now, random);

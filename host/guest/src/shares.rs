@@ -6,7 +6,7 @@
 //! - Its team has more calls in progress than the waiting team would have, not counting younger ones.
 //! - The waiting team has none, and the call has used `QUANTUM`. That time doubles with each abortion, so every call ends.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -19,15 +19,25 @@ const QUANTUM: Duration = Duration::from_secs(5);
 /// The time in which a waiting call takes what an aborted one has released.
 const HANDOVER: Duration = Duration::from_millis(150);
 
-/// The CPU time that a call has used with long turns, in all its attempts.
+/// What a call has used in all its attempts: the CPU time with long turns, and secure random numbers.
 #[derive(Debug, Default)]
-pub struct CallMeter(AtomicU64);
+pub struct CallMeter(AtomicU64, AtomicBool);
 
 impl CallMeter {
     /// Returns the time.
     #[must_use]
     pub fn cpu_time(&self) -> Duration {
         Duration::from_micros(self.0.load(Ordering::Relaxed))
+    }
+
+    /// Returns whether the call has drawn secure random numbers since its runtime has seeded itself.
+    #[must_use]
+    pub fn has_drawn(&self) -> bool {
+        self.1.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn note_draw(&self) {
+        self.1.store(true, Ordering::Relaxed);
     }
 
     fn add(&self, time: Duration) {

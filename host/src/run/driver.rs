@@ -5,6 +5,7 @@
 
 mod calls;
 mod context;
+mod drawn;
 mod held_log;
 mod publishing;
 mod released;

@@ -1,6 +1,7 @@
 //! Redacts the secrets that a run has seen from everything that it shows or stores.
 
 mod commands;
+mod differences;
 mod echoes;
 mod encodings;
 mod finder;

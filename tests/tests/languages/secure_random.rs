@@ -65,3 +65,54 @@ fn rust() -> Result<()> {
         r#"cargo add getrandom@0.4; sed -i 's/format!("hello, {name}")/getrandom::u64().unwrap().to_string()/' src/lib.rs"#,
     )
 }
+
+/// The handler draws a password and prints it. It then raises, or waits for a read that fails, until a ConfigMap has a port.
+const UNFINISHED: &str = r#"
+cat > operator.yaml <<'END'
+apiVersion: configurator.dev/v1alpha1
+kind: ClusterConfigurator
+metadata: {name: logins}
+spec:
+  watch: {apiVersion: v1, kind: Namespace, labelSelector: {matchLabels: {test: leak}}}
+  manages: [{apiVersion: v1, kind: Secret}]
+  reads: [{apiVersion: v1, kind: ConfigMap}]
+  limits: {deadline: 20s}
+  module:
+    python: |
+      import secrets, string
+      from configurator_sdk.cluster import desired, entry, kubernetes, reconciler
+
+      @reconciler
+      def reconcile(namespace, cluster):
+          name = namespace.name
+          password = "".join(secrets.choice(string.ascii_letters) for _ in range(16))
+          print(name, "has drawn", password)
+          if name == "reads":
+              cluster.get(kubernetes.NODE, "", "forbidden")
+          if not cluster.get(kubernetes.CONFIG_MAP, name, "port"):
+              raise ValueError(f"no port in postgres://app:{password}@db of {name}")
+          login = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "login"}, "stringData": {"password": password}}
+          return desired(login=entry(login, on_existing="create-only"))
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: raises, labels: {test: leak}}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: reads, labels: {test: leak}}}
+END
+configurator run --data-dir data --record recordings --listen 127.0.0.1:0 -f operator.yaml > host.log 2>&1 &
+trap 'cat host.log; kill $!' EXIT
+export KUBECONFIG=data/kubeconfig
+until grep -qs 'no port in' host.log && grep -q 'reads Added ResourcePermission' host.log; do kill -0 $!; sleep 0.2; done
+kubectl create configmap port -n raises
+until kubectl get secret login -n raises -o 'jsonpath={.data.password}' > encoded 2> /dev/null; do sleep 0.2; done
+base64 -d encoded > password
+kubectl get events -A -o yaml > events
+test -z "$(grep -rlFf password host.log events recordings)"
+grep -F 'no port in [redacted] of raises' host.log
+grep -F 'raises has drawn [redacted]' host.log
+test -z "$(grep 'reads has drawn' host.log)"
+"#;
+
+#[test]
+fn a_call_that_returns_nothing_shows_no_value_that_it_has_drawn() -> Result<()> {
+    shell::run(&shell::empty_folder("unfinished-call")?, UNFINISHED).map(drop)
+}

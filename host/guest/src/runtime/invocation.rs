@@ -265,6 +265,7 @@ impl Invocation {
             limits: self.limits,
             log: (self.log)(),
             keys: self.runtime.keys,
+            meter: Arc::clone(&self.meter),
             mailbox: Arc::clone(&self.mailbox),
         };
         let attempt = async move { inner.caller.attempt(&call, start).await };

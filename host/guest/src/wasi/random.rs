@@ -1,5 +1,7 @@
 //! Implements `wasi:random` with deterministic random numbers, derived from the call's key or from the seed in its input.
 
+use std::sync::Arc;
+
 use configurator_core::backoff::mix;
 use configurator_core::handler::HandlerInput;
 
@@ -7,6 +9,7 @@ use super::bindings::wasi::random::{insecure, insecure_seed, random};
 use super::keystream::Keystream;
 use crate::features::Features;
 use crate::origin;
+use crate::shares::CallMeter;
 use crate::state::CallState;
 
 /// The maximum number of bytes that a guest may request at once.
@@ -31,10 +34,16 @@ pub(crate) struct Random {
     /// True until the guest marks the end of that seeding.
     is_seeding: bool,
     pub(super) has_drawn_securely: bool,
+    meter: Arc<CallMeter>,
 }
 
 impl Random {
-    pub(crate) fn for_call(input: &HandlerInput, keys: CallKeys, features: Features) -> Self {
+    pub(crate) fn for_call(
+        input: &HandlerInput,
+        keys: CallKeys,
+        features: Features,
+        meter: Arc<CallMeter>,
+    ) -> Self {
         let secret = keys.stable.or(keys.fresh);
         let fresh = match secret {
             Some(_) => keys.fresh,
@@ -46,6 +55,7 @@ impl Random {
             fresh: fresh.map(Keystream::new),
             is_seeding: features.marks_seeding,
             has_drawn_securely: false,
+            meter,
         }
     }
 
@@ -68,6 +78,9 @@ impl Random {
         if self.is_seeding && zeros.len() == 1 {
             self.is_seeding = false;
             return Ok(());
+        }
+        if !self.is_seeding {
+            self.meter.note_draw();
         }
         let fresh = self.fresh.as_mut().filter(|_| !self.is_seeding);
         let Some(secure) = fresh.or(self.secure.as_mut()) else {

@@ -61,19 +61,20 @@ impl Driver {
             self.log_lines.lock().clear();
             self.suspended_log = None;
         }
-        let continued_log = self.suspended_log.take();
-        let mut held_log =
-            continued_log.unwrap_or_else(|| HeldLog::new(self.log_lines.clone(), sink_of(self)));
-        if !self.redactor.is_empty() {
-            // The call may log a secret among its new answers, and the run may be dropped meanwhile.
-            held_log.set_target(sink_of(self));
-        }
-        context.observer.before_call(&self.run, call, &module);
         let meter = match paused {
             Some(_) => self.meter.clone(),
             None => Arc::default(),
         };
         self.meter = meter.clone();
+        let mut held_log = self.suspended_log.take().unwrap_or_else(|| {
+            let unfinished = keyed.is_some().then(|| meter.clone());
+            HeldLog::new(self.log_lines.clone(), sink_of(self), unfinished)
+        });
+        if !self.redactor.is_empty() {
+            // The call may log a secret among its new answers, and the run may be dropped meanwhile.
+            held_log.set_target(sink_of(self));
+        }
+        context.observer.before_call(&self.run, call, &module);
         let listed = CallInProgress {
             handler: call.handler.clone(),
             started_at: context.clock.now(),
@@ -126,6 +127,9 @@ impl Driver {
             Ok(output) => self.learn(Source::of_output(&call.input, output)).await,
             Err(_) => log_trap(&held_log.sink(), &result),
         }
+        if keyed.is_some() && self.meter.has_drawn() {
+            Box::pin(self.learn_drawn(guest, (call, &module), limits, &result)).await;
+        }
         if !self.redactor.is_empty() {
             // The call may have logged a secret that it returns.
             held_log.set_target(sink_of(self));
@@ -135,7 +139,7 @@ impl Driver {
         }
         match &result {
             Ok(output) if is_suspension(output) => self.suspended_log = held_log.unless_empty(),
-            _ => drop(held_log),
+            _ => held_log.finish(),
         }
         if self
             .recording

@@ -3,20 +3,32 @@
 use std::sync::Arc;
 
 use configurator_guest::log::{LogLine, LogSink};
+use configurator_guest::shares::CallMeter;
 use parking_lot::Mutex;
 
 /// The lines of one call, which the guest runtime limits.
 pub(super) type Lines = Arc<Mutex<Vec<LogLine>>>;
 
-/// A guard that writes the lines when it is dropped.
+/// A guard that writes the lines when it is dropped, unless they may hold a secret that the redactor does not know.
 pub(super) struct HeldLog {
     lines: Lines,
     target: LogSink,
+    /// The meter of a call that has not ended, if its random numbers are secret.
+    unfinished: Option<Arc<CallMeter>>,
 }
 
 impl HeldLog {
-    pub(super) fn new(lines: Lines, target: LogSink) -> Self {
-        Self { lines, target }
+    pub(super) fn new(lines: Lines, target: LogSink, unfinished: Option<Arc<CallMeter>>) -> Self {
+        Self {
+            lines,
+            target,
+            unfinished,
+        }
+    }
+
+    /// Writes the lines of a call that has ended.
+    pub(super) fn finish(mut self) {
+        self.unfinished = None;
     }
 
     /// Returns the sink for the call.
@@ -49,6 +61,9 @@ impl HeldLog {
 impl Drop for HeldLog {
     fn drop(&mut self) {
         let lines = std::mem::take(&mut *self.lines.lock());
+        if self.unfinished.take().is_some_and(|call| call.has_drawn()) {
+            return;
+        }
         for line in lines {
             (self.target)(line);
         }

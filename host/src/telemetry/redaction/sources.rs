@@ -15,6 +15,7 @@ use memchr::memmem::Finder;
 use oauth2::url::form_urlencoded;
 use serde_json::{Value, json};
 
+use super::differences::differences;
 use super::echoes::repeated_lines;
 use super::encodings::latin1;
 use super::matcher::CUT;
@@ -52,6 +53,8 @@ pub(crate) enum Source {
     Echo(Vec<u8>, Document),
     /// The message of a command that failed.
     Failure(String),
+    /// What a failed call shows, and what it shows with other secure random numbers.
+    Drawn { live: String, repeated: String },
 }
 
 impl Source {
@@ -203,6 +206,7 @@ impl Source {
             }
             Self::Echo(input, output) => input.len() + output.size(),
             Self::Login(body) => body.len(),
+            Self::Drawn { live, repeated } => live.len() + repeated.len(),
         }
     }
 }
@@ -304,6 +308,11 @@ impl Redactor {
                         stream.extend(cut);
                         collect_all(self.secrets_in_output(&stream), &mut found);
                     }
+                }
+                // A random value may also be an id, which the status of a retry needs.
+                Source::Drawn { live, repeated } => {
+                    let values = differences(live, repeated).into_iter();
+                    found.extend(values.map(|value| (Reach::Messages, value.to_owned())));
                 }
                 Source::Login(body) => {
                     collect_response(trimmed(&String::from_utf8_lossy(body)), &mut found);

@@ -1,0 +1,41 @@
+//! Compares two texts word by word.
+
+use std::collections::BTreeSet;
+
+/// Returns the longest phrases in the lines of `text` of which `other` has no word. Only whitespace ends a word, because a password may
+/// have any other character.
+pub(super) fn differences<'a>(text: &'a str, other: &str) -> Vec<&'a str> {
+    let common = BTreeSet::from_iter(other.split_whitespace());
+    let mut phrases = Vec::new();
+    for line in text.lines() {
+        let (mut start, mut end) = (0, 0);
+        for word in line.split_inclusive(char::is_whitespace) {
+            if common.contains(word.trim_end()) {
+                phrases.extend(line.get(start..end));
+                start = end + word.len();
+            }
+            end += word.len();
+        }
+        phrases.extend(line.get(start..));
+    }
+    let trimmed = phrases.into_iter().map(str::trim);
+    trimmed.filter(|phrase| !phrase.is_empty()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_difference_reaches_from_one_common_word_to_the_next() {
+        for (text, other, expected) in [
+            ("no port in db", "no port in db", &[][..]),
+            ("use a:b$c@d now", "use a:x;y@d now", &["a:b$c@d"]),
+            ("say red  fox\tnow", "say old cat now", &["red  fox"]),
+            ("äö1\nis\u{a0}äö2 \r\n", "is", &["äö1", "äö2"]),
+            ("only this one fails", "", &["only this one fails"]),
+        ] {
+            assert_eq!(differences(text, other), expected, "{text}");
+        }
+    }
+}
