@@ -193,10 +193,13 @@ impl History {
         }
     }
 
-    /// Returns whether an App has lost the entry of its claim by the end of a step.
+    /// Returns whether the claim of an App is without its entry at the end of a step.
     pub fn has_dropped_claim(&self, app: &str, step: usize) -> bool {
         let mut acts = self.steps.iter().take(step + 1).flat_map(|step| &step.acts);
-        acts.any(|(number, act)| *act == Act::DropClaim && app == format!("app-{number}"))
+        let last = acts.rfind(|(number, act)| {
+            matches!(act, Act::DropClaim | Act::ReturnClaim) && app == format!("app-{number}")
+        });
+        matches!(last, Some((_, Act::DropClaim)))
     }
 
     /// Returns whether the cluster has been restored by the end of a step.
