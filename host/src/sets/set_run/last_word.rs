@@ -196,7 +196,7 @@ impl SetRun<'_> {
     }
 
     /// Keeps the volumes that a new set omits, if the handler may have missed a state of its inputs. That state may have retained them.
-    /// Returns whether there are any.
+    /// The secrets that the set omits with them stay too, because the data may need a password or a key. Returns whether there are any.
     pub(super) fn retain_dropped_volumes(
         &self,
         set: &mut LiveSet,
@@ -211,18 +211,21 @@ impl SetRun<'_> {
         let Some(returned) = answer.or(set.desired.as_ref()).filter(|_| has_gap) else {
             return false;
         };
-        let mut dropped = endangered_volumes(set, owner);
+        let mut dropped = endangered(set, owner, |key| key.is_volume() || is_secret(key));
         dropped.retain(|key| {
             let member = set.members.get(key).and_then(|known| known.member.as_ref());
             returned.entry_of(key).is_none() && member.is_some_and(|it| it.removed_in.is_none())
         });
+        if !dropped.iter().any(MemberKey::is_volume) {
+            return false;
+        }
         if let Some(retained) = retain(set, &dropped) {
             self.events.warn(
                 "SetOutdated",
                 format!("the host {retained}. The entry is gone, but the handler may have missed an earlier change that was meant to keep the data"),
             );
         }
-        !dropped.is_empty()
+        true
     }
 }
 
@@ -245,9 +248,17 @@ fn recorded_generation(set: &LiveSet) -> Option<i64> {
 
 /// Returns the members that hold data, and that the host would delete.
 fn endangered_volumes(set: &LiveSet, owner: &Value) -> Vec<MemberKey> {
+    endangered(set, owner, MemberKey::is_volume)
+}
+
+fn is_secret(key: &MemberKey) -> bool {
+    matches!(key, MemberKey::Secret { .. }) || key.group_kind() == ("", "Secret")
+}
+
+fn endangered(set: &LiveSet, owner: &Value, counts: fn(&MemberKey) -> bool) -> Vec<MemberKey> {
     let policy = policy_of(&set.stored.termination_policy, owner);
     let endangered = (set.members.inventory())
-        .filter(|(key, member)| key.is_volume() && !set.members.retains(key, member, policy));
+        .filter(|(key, member)| counts(key) && !set.members.retains(key, member, policy));
     endangered.map(|(key, _)| key.clone()).collect()
 }
 
@@ -261,7 +272,7 @@ fn retain(set: &mut LiveSet, keys: &[MemberKey]) -> Option<String> {
     Some(match keys.split_first()? {
         (key, []) => format!("retains {key}; delete it if you do not need it"),
         (key, others) => format!(
-            "retains {key} and {} more claims, volumes or snapshots; delete them if you do not need them",
+            "retains {key} and {} more members; delete them if you do not need them",
             others.len()
         ),
     })

@@ -277,6 +277,28 @@ async fn a_claim_that_loses_its_entry_stays_only_after_an_interruption() -> Resu
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_secret_stays_if_it_loses_its_entry_together_with_such_a_claim() -> Result<()> {
+    const SECRET: (&str, &str) = ("v1", "Secret");
+    let login = member(SECRET, "login", json!({"stringData": {"key": "first"}}));
+    for (rest, stays) in [(entry("other", "1"), true), (claim(None), false)] {
+        let scene = Scene::embedded("key").await?;
+        let all = json!([claim(None), login, entry("other", "1")]);
+        scene.owner("web", all).await?;
+        scene.until_state("web", "Ready").await?;
+        let suspended = scene.declaration(|object| object["spec"]["suspend"] = json!(true));
+        scene.world.apply(&suspended).await?;
+        pass(5).await;
+        scene.owner("web", json!([rest])).await?;
+        scene.configure(|_| ()).await?;
+        pass(30).await;
+        assert!(scene.has(CLAIM, "data").await?);
+        assert_eq!(scene.has(SECRET, "login").await?, stays);
+        scene.world.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_interruption_counts_until_a_handler_has_returned_the_set() -> Result<()> {
     let scene = Scene::embedded("unheard").await?;
     scene
