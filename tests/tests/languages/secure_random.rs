@@ -66,8 +66,8 @@ fn rust() -> Result<()> {
     )
 }
 
-/// The handler draws a password and prints it. It then raises, or waits for a read that fails, until a ConfigMap has a port.
-const UNFINISHED: &str = r#"
+/// The handler draws a password, and makes the mistake that its Namespace names, until a ConfigMap appears. A random name is no secret.
+const MISTAKES: &str = r#"
 cat > operator.yaml <<'END'
 apiVersion: configurator.dev/v1alpha1
 kind: ClusterConfigurator
@@ -76,6 +76,7 @@ spec:
   watch: {apiVersion: v1, kind: Namespace, labelSelector: {matchLabels: {test: leak}}}
   manages: [{apiVersion: v1, kind: Secret}]
   reads: [{apiVersion: v1, kind: ConfigMap}]
+  capabilities: {kubernetes: [{apiGroups: [""], resources: [configmaps], namespaces: ["*"], verbs: [apply]}]}
   limits: {deadline: 20s}
   module:
     python: |
@@ -85,34 +86,44 @@ spec:
       @reconciler
       def reconcile(namespace, cluster):
           name = namespace.name
-          password = "".join(secrets.choice(string.ascii_letters) for _ in range(16))
-          print(name, "has drawn", password)
-          if name == "reads":
-              cluster.get(kubernetes.NODE, "", "forbidden")
-          if not cluster.get(kubernetes.CONFIG_MAP, name, "port"):
-              raise ValueError(f"no port in postgres://app:{password}@db of {name}")
+          mistake = None if cluster.get(kubernetes.CONFIG_MAP, name, "mended") else name
+          password = "Q" + "".join(secrets.choice(string.ascii_letters) for _ in range(15))
           login = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "login"}, "stringData": {"password": password}}
+          if mistake == "sends":
+              cluster.send("user", kubernetes.CONFIG_MAP.apply(name, "user", {"metadata": {"labels": {"login": f"app:{password}"}}}))
+          print(name, "has drawn", password)
+          if mistake == "raises":
+              raise ValueError(f"no port in postgres://app:{password}@db of {name}")
+          if mistake == "reads":
+              cluster.get(kubernetes.NODE, "", "forbidden")
+          if mistake == "misspells":
+              login["kind"] = "secret"
+          if mistake == "names":
+              login["metadata"]["name"] = f"login-{secrets.token_hex(8)}"
+              print("creates", login["metadata"]["name"])
           return desired(login=entry(login, on_existing="create-only"))
----
-{apiVersion: v1, kind: Namespace, metadata: {name: raises, labels: {test: leak}}}
----
-{apiVersion: v1, kind: Namespace, metadata: {name: reads, labels: {test: leak}}}
 END
+mistakes='raises reads sends misspells names'
+for name in $mistakes; do
+  printf -- '---\n{apiVersion: v1, kind: Namespace, metadata: {name: %s, labels: {test: leak}}}\n' $name >> operator.yaml
+done
 configurator run --data-dir data --record recordings --listen 127.0.0.1:0 -f operator.yaml > host.log 2>&1 &
 trap 'cat host.log; kill $!' EXIT
 export KUBECONFIG=data/kubeconfig
-until grep -qs 'no port in' host.log && grep -q 'reads Added ResourcePermission' host.log; do kill -0 $!; sleep 0.2; done
-kubectl create configmap port -n raises
+until grep -qs 'processed all' host.log; do kill -0 $!; sleep 0.2; done
+kubectl create configmap mended -n raises
 until kubectl get secret login -n raises -o 'jsonpath={.data.password}' > encoded 2> /dev/null; do sleep 0.2; done
 base64 -d encoded > password
 kubectl get events -A -o yaml > events
-test -z "$(grep -rlFf password host.log events recordings)"
+test -z "$(grep -rlFf password recordings)"
+test -z "$(grep -E '\bQ[a-zA-Z]{15}\b' host.log events)"
 grep -F 'no port in [redacted] of raises' host.log
-grep -F 'raises has drawn [redacted]' host.log
-test -z "$(grep 'reads has drawn' host.log)"
+grep -F 'misspells has drawn [redacted]' host.log
+grep -F 'Invalid value: "[redacted]"' host.log
+grep -E 'creates login-[0-9a-f]{16}' host.log
 "#;
 
 #[test]
-fn a_call_that_returns_nothing_shows_no_value_that_it_has_drawn() -> Result<()> {
-    shell::run(&shell::empty_folder("unfinished-call")?, UNFINISHED).map(drop)
+fn a_mistake_shows_no_password_that_its_call_has_drawn() -> Result<()> {
+    shell::run(&shell::empty_folder("drawn-passwords")?, MISTAKES).map(drop)
 }

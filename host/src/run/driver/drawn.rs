@@ -1,25 +1,29 @@
-//! Finds the secure random values in the error and the log of a failed call.
+//! Finds the values that a call has derived from secure random numbers.
 //!
-//! A failed call returns no Secret from which the run could learn a new password, and its retry draws the same one. A handler can derive
-//! any text from its random bytes, so the host repeats the call with other bytes, and treats each difference as a secret.
+//! The call may fail before it returns a new password in a Secret, or a server may refuse that password and quote it. The retry then draws
+//! and stores the same one. A handler can derive any text from its random bytes, so the host repeats the call with other bytes, and treats
+//! each difference as a secret.
 
 use std::sync::Arc;
 
-use configurator_core::handler::{CallFault, CallLimits, HandlerOutput, Outcome};
+use configurator_core::handler::{CallFault, CallLimits, HandlerOutput};
+use configurator_core::rounds::is_suspension;
 use configurator_core::run::Call;
 use configurator_guest::log::{LogLine, LogSink};
 use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
+use serde_json::Value;
 
 use super::Driver;
 use super::held_log::Lines;
+use crate::recording::result_as_json;
 use crate::telemetry::redaction::Source;
 
 /// The key of the repeated call. Nothing uses its output, so the key can be public.
 const OTHER_KEY: [u8; 32] = [0; 32];
 
 impl Driver {
-    /// Teaches the redactor the random values that a call shows, if it has failed.
+    /// Teaches the redactor the random values in the result and the log of a call.
     pub(super) async fn learn_drawn(
         &mut self,
         guest: &GuestRuntime,
@@ -27,10 +31,13 @@ impl Driver {
         limits: CallLimits,
         result: &Result<HandlerOutput, CallFault>,
     ) {
-        let Some(error) = error_of(result) else {
+        // A call that only asks for reads shows nothing yet.
+        if result
+            .as_ref()
+            .is_ok_and(|output| is_suspension(output) && !output.reads.is_empty())
+        {
             return;
-        };
-        let live = shown(&error, &self.log_lines.lock());
+        }
         let (guest, lines) = (guest.with_fresh_key(OTHER_KEY), Lines::default());
         let log: LogSink = {
             let lines = lines.clone();
@@ -45,29 +52,59 @@ impl Driver {
         let calling = Box::pin(mode.call(&guest, module, &call.handler, &call.input, limits, log));
         let has_reserve = || self.responses.has_reserve();
         let report = (self.slot.call(calling, &self.context.clock, has_reserve)).await;
-        let error = error_of(&report.result).unwrap_or_default();
-        let repeated = shown(&error, &lines.lock());
-        self.learn(vec![Source::Drawn { live, repeated }]).await;
+        let live = Texts::of(result, &self.log_lines.lock());
+        let repeated = Texts::of(&report.result, &lines.lock());
+        let source = Source::Drawn {
+            live: live.values,
+            public: repeated.values + &live.names,
+        };
+        self.learn(vec![source]).await;
     }
 }
 
-fn error_of(result: &Result<HandlerOutput, CallFault>) -> Option<String> {
-    match result {
-        Ok(output) => match &output.outcome {
-            Outcome::Failed(error) => Some(error.message.clone()),
-            _ => None,
-        },
-        Err(CallFault::Handler(error)) => Some(error.message.clone()),
-        Err(fault) => Some(fault.to_string()),
-    }
+/// The texts of a call, each of which ends a line.
+#[derive(Default)]
+struct Texts {
+    values: String,
+    /// The names of objects, entries and requests. They are public even if they are random, and messages need them.
+    names: String,
 }
 
-/// Joins the texts of a call with line breaks.
-fn shown(error: &str, log: &[LogLine]) -> String {
-    let mut texts = vec![error];
-    for line in log {
-        texts.push(&line.message);
-        texts.extend((line.fields.iter()).flat_map(|(name, value)| [&**name, value]));
+impl Texts {
+    fn of(result: &Result<HandlerOutput, CallFault>, log: &[LogLine]) -> Self {
+        let mut texts = Self::default();
+        texts.add_value("", &result_as_json(result));
+        for line in log {
+            texts.add("", &line.message);
+            for (name, value) in &line.fields {
+                texts.add("", name);
+                texts.add("", value);
+            }
+        }
+        texts
     }
-    texts.join("\n")
+
+    fn add_value(&mut self, key: &str, value: &Value) {
+        match value {
+            Value::String(text) => {
+                self.add(key, text);
+                // An HTTP body escapes its values.
+                if text.starts_with('{') {
+                    self.add_value("", &serde_json::from_str(text).unwrap_or_default());
+                }
+            }
+            Value::Number(number) => self.add(key, &number.to_string()),
+            Value::Array(items) => items.iter().for_each(|item| self.add_value("", item)),
+            Value::Object(fields) => (fields.iter()).for_each(|(key, it)| self.add_value(key, it)),
+            Value::Null | Value::Bool(_) => {}
+        }
+    }
+
+    fn add(&mut self, key: &str, text: &str) {
+        let texts = match key {
+            "name" => &mut self.names,
+            _ => &mut self.values,
+        };
+        texts.extend([text, "\n"]);
+    }
 }

@@ -2,9 +2,28 @@
 
 use std::collections::BTreeSet;
 
+use super::matcher::is_in_token;
+
+/// The length of the longest token that counts on its own. A longer one is encoded data.
+const MAX_TOKEN: usize = 128;
+
+/// Returns the phrases of `text` that `other` lacks, and the tokens in them that it lacks too, such as the password of a URL.
+pub(super) fn differences<'a>(text: &'a str, other: &str) -> BTreeSet<&'a str> {
+    let (phrases, common) = (phrases(text, other), BTreeSet::from_iter(tokens(other)));
+    let tokens = phrases.iter().flat_map(|phrase| tokens(phrase));
+    let mut found = BTreeSet::from_iter(tokens.filter(|token| !common.contains(token)));
+    found.extend(phrases);
+    found
+}
+
+fn tokens(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|character| !is_in_token(character))
+        .filter(|token| (1..=MAX_TOKEN).contains(&token.len()))
+}
+
 /// Returns the longest phrases in the lines of `text` of which `other` has no word. Only whitespace ends a word, because a password may
 /// have any other character.
-pub(super) fn differences<'a>(text: &'a str, other: &str) -> Vec<&'a str> {
+fn phrases<'a>(text: &'a str, other: &str) -> Vec<&'a str> {
     let common = BTreeSet::from_iter(other.split_whitespace());
     let mut phrases = Vec::new();
     for line in text.lines() {
@@ -35,7 +54,13 @@ mod tests {
             ("äö1\nis\u{a0}äö2 \r\n", "is", &["äö1", "äö2"]),
             ("only this one fails", "", &["only this one fails"]),
         ] {
-            assert_eq!(differences(text, other), expected, "{text}");
+            assert_eq!(phrases(text, other), expected, "{text}");
         }
+    }
+
+    #[test]
+    fn a_token_inside_a_phrase_also_counts_alone() {
+        let found = differences("use app:a-b@db now", "use app:x_y@db now");
+        assert_eq!(found, ["a-b", "app:a-b@db"].into());
     }
 }

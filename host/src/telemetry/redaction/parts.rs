@@ -22,7 +22,10 @@ const MAX_NAME: usize = 128;
 
 /// Returns whether a secret may have parts.
 pub(super) fn has_parts(secret: &str) -> bool {
-    secret.len() >= MIN_TOKEN || has_lines(secret) || passwords_of(secret).next().is_some()
+    secret.len() >= MIN_TOKEN
+        || has_lines(secret)
+        || passwords_of(secret).next().is_some()
+        || random_words(secret).any(|word| word != secret)
 }
 
 fn has_lines(secret: &str) -> bool {
@@ -59,6 +62,7 @@ pub(super) fn parts_of(secret: &str, place: Reach) -> Vec<Part<'_>> {
         }
         if place == Reach::Messages {
             parts.extend(pieces_of(line));
+            parts.extend(random_words(line).map(|word| Part::Line(word.into())));
         }
     }
     match place {
@@ -149,6 +153,14 @@ fn is_quote(character: char) -> bool {
 
 fn is_separator(character: char) -> bool {
     is_quote(character) || ";&?{}".contains(character)
+}
+
+/// Returns the long random words in the tokens that have no pieces. In a format that the host does not know, each may be a password.
+fn random_words(line: &str) -> impl Iterator<Item = &str> {
+    let tokens = line.split(|character| !is_in_token(character));
+    (tokens.filter(|token| (PIECE..MIN_TOKEN).contains(&token.len())))
+        .flat_map(odd_parts)
+        .filter(|word| word.len() >= PIECE)
 }
 
 fn pieces_of<'a>(line: &str) -> impl Iterator<Item = Part<'a>> {

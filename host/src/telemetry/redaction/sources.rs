@@ -53,8 +53,8 @@ pub(crate) enum Source {
     Echo(Vec<u8>, Document),
     /// The message of a command that failed.
     Failure(String),
-    /// What a failed call shows, and what it shows with other secure random numbers.
-    Drawn { live: String, repeated: String },
+    /// The texts of a call, and those that do not depend on its secure random numbers or are public anyway.
+    Drawn { live: String, public: String },
 }
 
 impl Source {
@@ -206,7 +206,7 @@ impl Source {
             }
             Self::Echo(input, output) => input.len() + output.size(),
             Self::Login(body) => body.len(),
-            Self::Drawn { live, repeated } => live.len() + repeated.len(),
+            Self::Drawn { live, public } => live.len() + public.len(),
         }
     }
 }
@@ -309,9 +309,9 @@ impl Redactor {
                         collect_all(self.secrets_in_output(&stream), &mut found);
                     }
                 }
-                // A random value may also be an id, which the status of a retry needs.
-                Source::Drawn { live, repeated } => {
-                    let values = differences(live, repeated).into_iter();
+                // A random value may also be an id, which a status needs.
+                Source::Drawn { live, public } => {
+                    let values = differences(live, public).into_iter();
                     found.extend(values.map(|value| (Reach::Messages, value.to_owned())));
                 }
                 Source::Login(body) => {

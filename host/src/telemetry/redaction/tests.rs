@@ -220,6 +220,24 @@ fn a_password_that_a_handler_has_parsed_out_of_a_secret_is_hidden() {
 }
 
 #[test]
+fn messages_hide_a_random_word_of_any_format() {
+    let password = "4cad6d3e26cbdcde97d3";
+    for format in [
+        "db-k8s:5432:app:PW",
+        "app:PW@tcp(db)/",
+        "requirepass PW",
+        "<p>PW</p>",
+    ] {
+        let redactor = knowing(json!(format.replace("PW", password)));
+        assert_eq!(
+            redactor.redact(&format!("db-k8s refuses {password}")),
+            "db-k8s refuses [redacted]",
+            "{format}"
+        );
+    }
+}
+
+#[test]
 fn a_status_loses_the_codes_of_a_list_and_keeps_its_other_lines() {
     let redactor = knowing(json!(
         "Zq1aaBc7Ux\r\nproduction\r\ndb-7f9c8d.example.com\r\n"
