@@ -7,7 +7,7 @@ use configurator_core::desired::last_word::{
 };
 use configurator_core::fault::Fault;
 use configurator_core::graph::entry::OnDelete;
-use configurator_core::graph::member::MemberKey;
+use configurator_core::graph::member::{Member, MemberKey};
 use configurator_core::handler::WatchEvent;
 use configurator_core::run::inquiry::Silence;
 use configurator_core::run::{RunMember, SetRequest};
@@ -60,7 +60,8 @@ impl SetRun<'_> {
         let has_changed = has_changed(set, live, &word);
         if has_changed || !self.context.sets.is_heard(&member.uid) {
             return Ok(Some(Question {
-                is_needed: has_changed || !endangered_volumes(set, live).is_empty(),
+                is_needed: has_changed
+                    || (endangered_data(set, live, |_, _| true).iter()).any(MemberKey::is_volume),
                 owner,
                 word,
                 has_changed,
@@ -85,7 +86,7 @@ impl SetRun<'_> {
             Err(silence) => Err(silence),
         };
         if let (Err(silence), true) = (revised, has_changed) {
-            let endangered = endangered_volumes(set, live);
+            let endangered = endangered_data(set, live, |_, _| true);
             let retained = retain(set, &endangered);
             let retained = retained.map_or(String::new(), |text| format!(", but {text}"));
             self.events.warn(
@@ -195,8 +196,8 @@ impl SetRun<'_> {
         }
     }
 
-    /// Keeps the volumes that a new set omits, if the handler may have missed a state of its inputs. That state may have retained them.
-    /// The secrets that the set omits with them stay too, because the data may need a password or a key. Returns whether there are any.
+    /// Keeps the data that a new set omits, if the handler may have missed a state of its inputs. That state may have retained it.
+    /// Returns whether there is any.
     pub(super) fn retain_dropped_volumes(
         &self,
         set: &mut LiveSet,
@@ -211,21 +212,16 @@ impl SetRun<'_> {
         let Some(returned) = answer.or(set.desired.as_ref()).filter(|_| has_gap) else {
             return false;
         };
-        let mut dropped = endangered(set, owner, |key| key.is_volume() || is_secret(key));
-        dropped.retain(|key| {
-            let member = set.members.get(key).and_then(|known| known.member.as_ref());
-            returned.entry_of(key).is_none() && member.is_some_and(|it| it.removed_in.is_none())
+        let dropped = endangered_data(set, owner, |key, member| {
+            returned.entry_of(key).is_none() && member.removed_in.is_none()
         });
-        if !dropped.iter().any(MemberKey::is_volume) {
-            return false;
-        }
         if let Some(retained) = retain(set, &dropped) {
             self.events.warn(
                 "SetOutdated",
                 format!("the host {retained}. The entry is gone, but the handler may have missed an earlier change that was meant to keep the data"),
             );
         }
-        true
+        !dropped.is_empty()
     }
 }
 
@@ -246,19 +242,24 @@ fn recorded_generation(set: &LiveSet) -> Option<i64> {
     set.stored.status().map(|status| status.owner_generation)
 }
 
-/// Returns the members that hold data, and that the host would delete.
-fn endangered_volumes(set: &LiveSet, owner: &Value) -> Vec<MemberKey> {
-    endangered(set, owner, MemberKey::is_volume)
-}
-
-fn is_secret(key: &MemberKey) -> bool {
-    matches!(key, MemberKey::Secret { .. }) || key.group_kind() == ("", "Secret")
-}
-
-fn endangered(set: &LiveSet, owner: &Value, counts: fn(&MemberKey) -> bool) -> Vec<MemberKey> {
+/// Returns the members that hold data and that the host would delete, among those that are leaving. These are the volumes, and the
+/// secrets that leave with a volume, because its data may need a password or a key.
+fn endangered_data(
+    set: &LiveSet,
+    owner: &Value,
+    is_leaving: impl Fn(&MemberKey, &Member) -> bool,
+) -> Vec<MemberKey> {
     let policy = policy_of(&set.stored.termination_policy, owner);
-    let endangered = (set.members.inventory())
-        .filter(|(key, member)| counts(key) && !set.members.retains(key, member, policy));
+    let leaving = || (set.members.inventory()).filter(|(key, member)| is_leaving(key, member));
+    if !leaving().any(|(key, _)| key.is_volume()) {
+        return Vec::new();
+    }
+    let is_secret = |key: &MemberKey| {
+        matches!(key, MemberKey::Secret { .. }) || key.group_kind() == ("", "Secret")
+    };
+    let endangered = leaving().filter(|(key, member)| {
+        (key.is_volume() || is_secret(key)) && !set.members.retains(key, member, policy)
+    });
     endangered.map(|(key, _)| key.clone()).collect()
 }
 

@@ -9,6 +9,7 @@ use super::{member, pass};
 use crate::sets::scene::{Scene, entry};
 
 const CLAIM: (&str, &str) = ("v1", "PersistentVolumeClaim");
+const SECRET: (&str, &str) = ("v1", "Secret");
 const JOB: (&str, &str) = ("batch/v1", "Job");
 
 fn claim(on_delete: Option<&str>) -> Value {
@@ -278,7 +279,6 @@ async fn a_claim_that_loses_its_entry_stays_only_after_an_interruption() -> Resu
 
 #[tokio::test(start_paused = true)]
 async fn a_secret_stays_if_it_loses_its_entry_together_with_such_a_claim() -> Result<()> {
-    const SECRET: (&str, &str) = ("v1", "Secret");
     let login = member(SECRET, "login", json!({"stringData": {"key": "first"}}));
     for (rest, stays) in [(entry("other", "1"), true), (claim(None), false)] {
         let scene = Scene::embedded("key").await?;
@@ -293,6 +293,28 @@ async fn a_secret_stays_if_it_loses_its_entry_together_with_such_a_claim() -> Re
         pass(30).await;
         assert!(scene.has(CLAIM, "data").await?);
         assert_eq!(scene.has(SECRET, "login").await?, stays);
+        scene.world.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_secret_stays_with_its_claim_if_the_handler_fails_at_the_deletion() -> Result<()> {
+    let login = member(SECRET, "login", json!({"stringData": {"key": "first"}}));
+    let failing = json!({"parameters": {"root": {"desiredAt": "/metadata/name"}}});
+    for (second, stays) in [
+        (claim(None), true),
+        (claim(Some("retain")), true),
+        (entry("other", "1"), false),
+    ] {
+        let scene = Scene::embedded("silent").await?;
+        scene.owner("web", json!([login, second])).await?;
+        scene.until_state("web", "Ready").await?;
+        scene
+            .delete_unseen(json!({"entries": [login]}), failing.clone())
+            .await?;
+        scene.until_gone("web").await?;
+        assert_eq!(scene.has(SECRET, "login").await?, stays, "{second}");
         scene.world.stop().await?;
     }
     Ok(())
