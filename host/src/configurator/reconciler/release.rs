@@ -292,7 +292,7 @@ impl Reconciler {
                 "it stays until you restore spec.sets and the sets are deleted"
             }
             SetsDeletionSpec::Block => {
-                "it stays until their owners are deleted, or spec.deletion.sets is Delete or Orphan"
+                "it stays until their owners are deleted, or spec.deletion.sets is Keep, Delete or Orphan"
             }
             SetsDeletionSpec::Delete => "it stays until their members are deleted",
             SetsDeletionSpec::Keep if crate::sets::refuses_termination(set) => {
