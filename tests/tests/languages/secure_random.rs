@@ -91,6 +91,10 @@ spec:
           login = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "login"}, "stringData": {"password": password}}
           if mistake == "sends":
               cluster.send("user", kubernetes.CONFIG_MAP.apply(name, "user", {"metadata": {"labels": {"login": f"app:{password}"}}}))
+          if mistake == "escapes":
+              cluster.send("user", kubernetes.CONFIG_MAP.apply(name, "user", {"metadata": {"labels": {"login": f'Z!"{password[1:5]}\\'}}}))
+          if mistake == "swaps":
+              cluster.send("user", kubernetes.CONFIG_MAP.apply(name, "user", {"data": {f"{password}!": "login"}}))
           print(name, "has drawn", password)
           if mistake == "raises":
               raise ValueError(f"no port in postgres://app:{password}@db of {name}")
@@ -103,7 +107,7 @@ spec:
               print("creates", login["metadata"]["name"])
           return desired(login=entry(login, on_existing="create-only"))
 END
-mistakes='raises reads sends misspells names'
+mistakes='raises reads sends escapes swaps misspells names'
 for name in $mistakes; do
   printf -- '---\n{apiVersion: v1, kind: Namespace, metadata: {name: %s, labels: {test: leak}}}\n' $name >> operator.yaml
 done
@@ -116,7 +120,7 @@ until kubectl get secret login -n raises -o 'jsonpath={.data.password}' > encode
 base64 -d encoded > password
 kubectl get events -A -o yaml > events
 test -z "$(grep -rlFf password recordings)"
-test -z "$(grep -E '\bQ[a-zA-Z]{15}\b' host.log events)"
+test -z "$(grep -E '\bQ[a-zA-Z]{15}\b|Z!' host.log events)"
 grep -F 'no port in [redacted] of raises' host.log
 grep -F 'misspells has drawn [redacted]' host.log
 grep -F 'Invalid value: "[redacted]"' host.log

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use configurator_core::handler::{CallFault, CallLimits, HandlerOutput};
+use configurator_core::handler::{CallFault, CallLimits, HandlerOutput, Outcome};
 use configurator_core::rounds::is_suspension;
 use configurator_core::run::Call;
 use configurator_guest::log::{LogLine, LogSink};
@@ -19,8 +19,8 @@ use super::held_log::Lines;
 use crate::recording::result_as_json;
 use crate::telemetry::redaction::Source;
 
-/// The key of the repeated call. Nothing uses its output, so the key can be public.
-const OTHER_KEY: [u8; 32] = [0; 32];
+/// The most repetitions of a call whose error does not recur.
+const MAX_REPETITIONS: u8 = 8;
 
 impl Driver {
     /// Teaches the redactor the random values in the result and the log of a call.
@@ -38,7 +38,30 @@ impl Driver {
         {
             return;
         }
-        let (guest, lines) = (guest.with_fresh_key(OTHER_KEY), Lines::default());
+        let live = Texts::of(result, &self.log_lines.lock());
+        let mut public = live.names;
+        // An error that depends on the numbers is readable only beside another error.
+        for key in 0..MAX_REPETITIONS {
+            // Nothing uses the output, so the key can be public.
+            let guest = guest.with_fresh_key([key; 32]);
+            let (repeated, log) = self.repeat(&guest, (call, module), limits).await;
+            public += &Texts::of(&repeated, &log).values;
+            if has_raised(&repeated) || !has_raised(result) {
+                break;
+            }
+        }
+        let live = live.values;
+        self.learn(vec![Source::Drawn { live, public }]).await;
+    }
+
+    /// Makes a call that has no effect, and returns its result and its log.
+    async fn repeat(
+        &self,
+        guest: &GuestRuntime,
+        (call, module): (&Call, &Arc<Module>),
+        limits: CallLimits,
+    ) -> (Result<HandlerOutput, CallFault>, Vec<LogLine>) {
+        let lines = Lines::default();
         let log: LogSink = {
             let lines = lines.clone();
             Arc::new(move |line| lines.lock().push(line))
@@ -49,16 +72,18 @@ impl Driver {
             ..limits
         };
         let mode = &self.context.call_mode;
-        let calling = Box::pin(mode.call(&guest, module, &call.handler, &call.input, limits, log));
+        let calling = Box::pin(mode.call(guest, module, &call.handler, &call.input, limits, log));
         let has_reserve = || self.responses.has_reserve();
         let report = (self.slot.call(calling, &self.context.clock, has_reserve)).await;
-        let live = Texts::of(result, &self.log_lines.lock());
-        let repeated = Texts::of(&report.result, &lines.lock());
-        let source = Source::Drawn {
-            live: live.values,
-            public: repeated.values + &live.names,
-        };
-        self.learn(vec![source]).await;
+        (report.result, std::mem::take(&mut lines.lock()))
+    }
+}
+
+/// Returns whether the handler itself has reported an error.
+const fn has_raised(result: &Result<HandlerOutput, CallFault>) -> bool {
+    match result {
+        Ok(output) => matches!(output.outcome, Outcome::Failed(_)),
+        Err(fault) => matches!(fault, CallFault::Handler(_)),
     }
 }
 
@@ -95,7 +120,12 @@ impl Texts {
             }
             Value::Number(number) => self.add(key, &number.to_string()),
             Value::Array(items) => items.iter().for_each(|item| self.add_value("", item)),
-            Value::Object(fields) => (fields.iter()).for_each(|(key, it)| self.add_value(key, it)),
+            Value::Object(fields) => {
+                for (key, field) in fields {
+                    self.add("", key);
+                    self.add_value(key, field);
+                }
+            }
             Value::Null | Value::Bool(_) => {}
         }
     }

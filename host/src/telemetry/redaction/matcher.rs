@@ -50,9 +50,10 @@ impl Matcher {
         parts: impl Iterator<Item = Part<'a>>,
     ) -> Self {
         let mut needles = BTreeSet::new();
-        for word in &words {
+        for word in std::mem::take(&mut words) {
             pause_if_due();
             needles.extend(base64_encodings(word.as_bytes()));
+            words.extend(distinct_escapes(&word));
         }
         for secret in secrets {
             pause_if_due();
