@@ -114,8 +114,10 @@ impl Texts {
             Value::String(text) => {
                 self.add(key, text);
                 // An HTTP body escapes its values.
-                if text.starts_with('{') {
-                    self.add_value("", &serde_json::from_str(text).unwrap_or_default());
+                if text.starts_with('{')
+                    && let Ok(inner) = serde_json::from_str(text)
+                {
+                    self.add_value("", &inner);
                 }
             }
             Value::Number(number) => self.add(key, &number.to_string()),
