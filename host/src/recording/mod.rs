@@ -19,6 +19,8 @@ pub(crate) use self::in_progress::RecordingInProgress;
 pub use self::index::{INDEX, Index, IndexEntry};
 pub use self::recorder::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS_SIZE, RecordError, Recorder};
 pub use self::replay::result_as_json;
+
+pub(crate) use self::placeholder::parse_embedded_json;
 pub use self::replay::{Difference, MatchMode, ReadError, ReplayOutcome};
 pub use self::ring::create_folder;
 pub use self::ring::{MODULES, module_path};

@@ -500,7 +500,7 @@ fn data_values<'s>(secret: &'s Map<String, Value>, field: &str) -> impl Iterator
 }
 
 /// Parses a string that contains a JSON object or array.
-pub(super) fn parse_embedded_json(text: &str) -> Option<Value> {
+pub(crate) fn parse_embedded_json(text: &str) -> Option<Value> {
     // With this escape for a backslash, a small text can nest hundreds of strings, and each would double the size of the placeholder.
     let nests_cheaply = || text.contains(r"\u005c") || text.contains(r"\u005C");
     let is_json = text.trim_start().starts_with(['{', '[']) && !nests_cheaply();

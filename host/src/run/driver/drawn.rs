@@ -16,7 +16,7 @@ use serde_json::Value;
 
 use super::Driver;
 use super::held_log::Lines;
-use crate::recording::result_as_json;
+use crate::recording::{parse_embedded_json, result_as_json};
 use crate::telemetry::redaction::Source;
 
 /// The most repetitions of a call whose error does not recur.
@@ -114,9 +114,7 @@ impl Texts {
             Value::String(text) => {
                 self.add(key, text);
                 // An HTTP body escapes its values.
-                if text.starts_with('{')
-                    && let Ok(inner) = serde_json::from_str(text)
-                {
+                if let Some(inner) = parse_embedded_json(text) {
                     self.add_value("", &inner);
                 }
             }
