@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::{member, pass};
 use crate::sets::scene::{Scene, entry};
+use crate::sets::stores::secret;
 
 const CLAIM: (&str, &str) = ("v1", "PersistentVolumeClaim");
 const SECRET: (&str, &str) = ("v1", "Secret");
@@ -282,17 +283,20 @@ async fn a_secret_stays_if_it_loses_its_entry_together_with_such_a_claim() -> Re
     let login = member(SECRET, "login", json!({"stringData": {"key": "first"}}));
     for (rest, stays) in [(entry("other", "1"), true), (claim(None), false)] {
         let scene = Scene::embedded("key").await?;
-        let all = json!([claim(None), login, entry("other", "1")]);
+        scene.with_stores().await?;
+        let token = secret(&scene, "token");
+        let all = json!([claim(None), login, token, entry("other", "1")]);
         scene.owner("web", all).await?;
         scene.until_state("web", "Ready").await?;
         let suspended = scene.declaration(|object| object["spec"]["suspend"] = json!(true));
         scene.world.apply(&suspended).await?;
         pass(5).await;
         scene.owner("web", json!([rest])).await?;
-        scene.configure(|_| ()).await?;
+        scene.with_stores().await?;
         pass(30).await;
         assert!(scene.has(CLAIM, "data").await?);
         assert_eq!(scene.has(SECRET, "login").await?, stays);
+        assert_eq!(scene.secret("token").await?.is_some(), stays);
         scene.world.stop().await?;
     }
     Ok(())

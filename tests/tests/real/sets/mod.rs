@@ -26,7 +26,7 @@ mod reinstalling;
 mod requests;
 pub mod scene;
 mod scopes;
-mod stores;
+pub mod stores;
 mod suspend;
 mod unattended;
 mod undo;
