@@ -87,6 +87,9 @@ spec:
       def reconcile(namespace, cluster):
           name = namespace.name
           mistake = None if cluster.get(kubernetes.CONFIG_MAP, name, "mended") else name
+          # These bytes start the numbers of the host's first repetition, which therefore succeeds.
+          if mistake == "gambles" and secrets.token_hex(4) != "76051ffd":
+              raise ValueError("has lost its bet")
           password = "Q" + "".join(secrets.choice(string.ascii_letters) for _ in range(15))
           login = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "login"}, "stringData": {"password": password}}
           if mistake == "sends":
@@ -95,6 +98,8 @@ spec:
               cluster.send("user", kubernetes.CONFIG_MAP.apply(name, "user", {"metadata": {"labels": {"login": f'Z!"{password[1:5]}\\'}}}))
           if mistake == "swaps":
               cluster.send("user", kubernetes.CONFIG_MAP.apply(name, "user", {"data": {f"{password}!": "login"}}))
+          if mistake == "labels":
+              cluster.send("user", kubernetes.CONFIG_MAP.apply(name, "user", {"metadata": {"labels": {"name": f"{password}_"}}}))
           print(name, "has drawn", password)
           if mistake == "raises":
               raise ValueError(f"no port in postgres://app:{password}@db of {name}")
@@ -107,7 +112,7 @@ spec:
               print("creates", login["metadata"]["name"])
           return desired(login=entry(login, on_existing="create-only"))
 END
-mistakes='raises reads sends escapes swaps misspells names'
+mistakes='raises reads sends escapes swaps labels gambles misspells names'
 for name in $mistakes; do
   printf -- '---\n{apiVersion: v1, kind: Namespace, metadata: {name: %s, labels: {test: leak}}}\n' $name >> operator.yaml
 done
@@ -120,10 +125,11 @@ until kubectl get secret login -n raises -o 'jsonpath={.data.password}' > encode
 base64 -d encoded > password
 kubectl get events -A -o yaml > events
 test -z "$(grep -rlFf password recordings)"
-test -z "$(grep -E '\bQ[a-zA-Z]{15}\b|Z!' host.log events)"
+test -z "$(grep -E '\bQ[a-zA-Z]{15}_?\b|Z!' host.log events)"
 grep -F 'no port in [redacted] of raises' host.log
 grep -F 'misspells has drawn [redacted]' host.log
 grep -F 'Invalid value: "[redacted]"' host.log
+grep -F 'has lost its bet' host.log
 grep -E 'creates login-[0-9a-f]{16}' host.log
 "#;
 

@@ -91,7 +91,7 @@ const fn has_raised(result: &Result<HandlerOutput, CallFault>) -> bool {
 #[derive(Default)]
 struct Texts {
     values: String,
-    /// The names of objects, entries and requests. They are public even if they are random, and messages need them.
+    /// The names of Kubernetes objects. They are public even if they are random, and messages need them.
     names: String,
 }
 
@@ -100,29 +100,36 @@ impl Texts {
         let mut texts = Self::default();
         texts.add_value("", &result_as_json(result));
         for line in log {
-            texts.add("", &line.message);
+            texts.add(&line.message);
             for (name, value) in &line.fields {
-                texts.add("", name);
-                texts.add("", value);
+                texts.add(name);
+                texts.add(value);
             }
         }
         texts
     }
 
+    /// Adds the value of a field with this key.
     fn add_value(&mut self, key: &str, value: &Value) {
         match value {
             Value::String(text) => {
-                self.add(key, text);
+                self.add(text);
                 // An HTTP body escapes its values.
                 if let Some(inner) = parse_embedded_json(text) {
                     self.add_value("", &inner);
                 }
             }
-            Value::Number(number) => self.add(key, &number.to_string()),
+            Value::Number(number) => self.add(&number.to_string()),
             Value::Array(items) => items.iter().for_each(|item| self.add_value("", item)),
             Value::Object(fields) => {
+                // A request has the `plural` of its object.
+                if (key == "metadata" || fields.contains_key("plural"))
+                    && let Some(Value::String(name)) = fields.get("name")
+                {
+                    self.names.extend([name, "\n"]);
+                }
                 for (key, field) in fields {
-                    self.add("", key);
+                    self.add(key);
                     self.add_value(key, field);
                 }
             }
@@ -130,11 +137,7 @@ impl Texts {
         }
     }
 
-    fn add(&mut self, key: &str, text: &str) {
-        let texts = match key {
-            "name" => &mut self.names,
-            _ => &mut self.values,
-        };
-        texts.extend([text, "\n"]);
+    fn add(&mut self, text: &str) {
+        self.values.extend([text, "\n"]);
     }
 }

@@ -7,13 +7,22 @@ use super::matcher::is_in_token;
 /// The length of the longest token that counts on its own. A longer one is encoded data.
 const MAX_TOKEN: usize = 128;
 
-/// Returns the phrases of `text` that `other` lacks, and the tokens in them that it lacks too, such as the password of a URL.
+/// Returns the phrases of `text` that `other` lacks, their [cores](core_of), and the tokens in them that it lacks too.
 pub(super) fn differences<'a>(text: &'a str, other: &str) -> BTreeSet<&'a str> {
     let (phrases, common) = (phrases(text, other), BTreeSet::from_iter(tokens(other)));
     let tokens = phrases.iter().flat_map(|phrase| tokens(phrase));
     let mut found = BTreeSet::from_iter(tokens.filter(|token| !common.contains(token)));
+    found.extend(phrases.iter().filter_map(|phrase| core_of(phrase, &common)));
     found.extend(phrases);
     found
+}
+
+/// Returns a phrase from its first to its last token that is not common, such as the password of a URL.
+fn core_of<'a>(phrase: &'a str, common: &BTreeSet<&str>) -> Option<&'a str> {
+    let rare = tokens(phrase).filter(|token| !common.contains(token));
+    let mut ranges = rare.filter_map(|token| phrase.substr_range(token));
+    let first = ranges.next()?;
+    phrase.get(first.start..ranges.last().unwrap_or(first).end)
 }
 
 fn tokens(text: &str) -> impl Iterator<Item = &str> {
@@ -62,5 +71,11 @@ mod tests {
     fn a_token_inside_a_phrase_also_counts_alone() {
         let found = differences("use app:a-b@db now", "use app:x_y@db now");
         assert_eq!(found, ["a-b", "app:a-b@db"].into());
+    }
+
+    #[test]
+    fn a_password_with_punctuation_counts_without_the_common_text_around_it() {
+        let found = differences("app:a$b!c@db", "app:x%y@db");
+        assert_eq!(found, ["a", "a$b!c", "app:a$b!c@db", "b", "c"].into());
     }
 }
