@@ -51,8 +51,12 @@ async fn the_host_runs_what_helm_runs_and_nothing_else() -> Result<()> {
     let witness = Witness::start(&scene.cluster.client).await?;
     let played = stream::iter(&cases).map(async |case| {
         let error = compare(&scene, &witness, case).await.err()?;
+        // They tell a host that has missed a deletion from a deletion that has not ended.
+        let tasks = scene
+            .cluster
+            .kubectl(&format!("get jobs,pods -n host-{} -o yaml", case.seed), "");
         Some(format!(
-            "seed {}: {error:#}\n{:?}\n{:#?}",
+            "seed {}: {error:#}\n{:?}\n{:#?}\n{tasks}",
             case.seed,
             case.steps,
             Vec::from_iter(case.objects.iter().map(|object| format!("{object:?}")))
