@@ -51,10 +51,10 @@ async fn the_host_runs_what_helm_runs_and_nothing_else() -> Result<()> {
     let witness = Witness::start(&scene.cluster.client).await?;
     let played = stream::iter(&cases).map(async |case| {
         let error = compare(&scene, &witness, case).await.err()?;
-        // They tell a host that has missed a deletion from a deletion that has not ended.
-        let tasks = scene
-            .cluster
-            .kubectl(&format!("get jobs,pods -n host-{} -o yaml", case.seed), "");
+        // The live Jobs and Pods show whether the host has missed the end of a deletion.
+        let admin = &scene.cluster.info.kubernetes.kubeconfig;
+        let listing = format!("get jobs,pods -n host-{} -o yaml", case.seed);
+        let (Ok(tasks) | Err(tasks)) = scene.cluster.kubectl_as(admin, &listing, "");
         Some(format!(
             "seed {}: {error:#}\n{:?}\n{:#?}\n{tasks}",
             case.seed,
