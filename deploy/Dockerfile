@@ -1,6 +1,6 @@
 # The program `configurator`, as a container that needs no root and writes nothing but its cache.
 #
-#   docker build --file deploy/Dockerfile --tag configurator:0.5.0 .
+#   docker build --file deploy/Dockerfile --tag configurator:0.6.0 .
 FROM docker.io/library/rust:1.100.1-slim-bookworm AS build
 # The allocator and ring need a C compiler.
 RUN apt-get update \

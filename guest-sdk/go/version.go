@@ -1,4 +1,4 @@
 package configurator
 
 // Version is the version of this SDK.
-const Version = "0.5.0"
+const Version = "0.6.0"

@@ -6,7 +6,7 @@ inputs:
     description: The file to build, as your scenarios name it, such as budget.wasm.
     required: true
   version:
-    description: The version of configurator to install, such as 0.5.0. By default, the action uses the program on the PATH.
+    description: The version of configurator to install, such as 0.6.0. By default, the action uses the program on the PATH.
   working-directory:
     description: The folder of the module. All other paths are relative to it.
     default: .

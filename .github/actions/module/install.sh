@@ -3,7 +3,7 @@
 set -euo pipefail
 
 if [[ ! $VERSION =~ ^[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?$ ]]; then
-  echo "::error::the input version is invalid; use a version such as 0.5.0"
+  echo "::error::the input version is invalid; use a version such as 0.6.0"
   exit 1
 fi
 folder=$(mktemp --directory "$RUNNER_TEMP/configurator.XXXXXX")

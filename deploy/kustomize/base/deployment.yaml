@@ -31,7 +31,7 @@ spec:
                     app.kubernetes.io/name: configurator
       containers:
         - name: configurator
-          image: configurator:0.5.0
+          image: configurator:0.6.0
           args:
             - run
           env:

@@ -13,7 +13,7 @@ resources:
 images:
   - name: configurator
     newName: configurator
-    newTag: 0.5.0
+    newTag: 0.6.0
 configMapGenerator:
   - name: configurator
     namespace: configurator

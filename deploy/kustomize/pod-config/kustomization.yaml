@@ -16,4 +16,4 @@ resources:
 images:
   - name: configurator
     newName: configurator
-    newTag: 0.5.0
+    newTag: 0.6.0

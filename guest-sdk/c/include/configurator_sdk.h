@@ -34,7 +34,7 @@
 #define CONFIGURATOR_SDK_H
 
 /* The version of this SDK. */
-#define CONFIGURATOR_SDK_VERSION "0.5.0"
+#define CONFIGURATOR_SDK_VERSION "0.6.0"
 
 #include "configurator/error.h"
 #include "configurator/handler.h"

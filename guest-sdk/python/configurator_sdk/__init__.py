@@ -63,7 +63,7 @@ from .results import ErrorKind, HttpResponse, RequestError, RequestSink, Result,
 from .state import State
 from .triggers import Trigger
 
-__version__ = "0.5.0"
+__version__ = "0.6.0"
 
 __all__ = [
     "Accepts",
