@@ -1,0 +1,2 @@
+color: red
+users: [ann, bob]
