@@ -1,4 +1,4 @@
 module configurator.dev/sdk
 
 // A module cannot declare an older version than its dependencies, and modules written for earlier releases declare this one.
-go 1.24
+go 1.27.0

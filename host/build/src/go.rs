@@ -18,7 +18,7 @@ use crate::output::stdout_of;
 use crate::preinitialize::preinitialize;
 use crate::{contract, interpreter, sdk, tool};
 
-const INSTALL: &str = "see https://go.dev/doc/install, or, on Debian: sudo apt-get install golang";
+const INSTALL: &str = "see https://go.dev/doc/install";
 /// The main program, the glue between the bindings and the SDK, and the support package that the generated bindings expect.
 const FILES: [(&str, &str); 15] = [
     ("go.mod", include_str!("go/go.mod.in")),
@@ -77,8 +77,8 @@ const PROGRAM: (&str, &str) = (
 /// The SDK's module path.
 const SDK: &str = "configurator.dev/sdk";
 
-/// The oldest Go version that the generated support code compiles with.
-const MIN_GO_VERSION: &str = "1.24";
+/// The oldest Go version that the SDK and the generated support code compile with.
+const MIN_GO_VERSION: &str = "1.27";
 
 /// The first Go version whose code the build leaves as it is. Before you raise it, check that [`jumps`] knows each place at which the new
 /// runtime enters a function, and run the tests of the languages with that version.

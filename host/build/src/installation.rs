@@ -16,7 +16,7 @@ use crate::tool;
 
 /// The packages that the interpreter of Python needs, from PyPI.
 const PYTHON_PACKAGES: [&str; 4] = [
-    "componentize-py==0.25.1",
+    "componentize-py==0.26.0",
     "Jinja2==3.1.6",
     "PyYAML==6.0.5",
     "tzdata==2026.6",
@@ -26,7 +26,7 @@ const NODE_PACKAGES: [&str; 8] = [
     "@jridgewell/sourcemap-codec@1.6.0",
     "acorn@8.19.2",
     "acorn-walk@8.3.5",
-    "componentize-qjs@0.4.5",
+    "componentize-qjs@0.5.0",
     "core-js@3.52.0",
     "esbuild@0.28.2",
     "magic-string@1.5.4",

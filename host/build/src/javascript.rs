@@ -21,7 +21,7 @@ use crate::{getrandom, link, sdk, tool};
 pub(crate) const INSTALL_NODE: &str = "see https://nodejs.org/en/download";
 /// The oldest major version of Node.js that runs the packages.
 const OLDEST_NODE: u32 = 26;
-const INSTALL_PACKAGES: &str = "npm install --save-dev componentize-qjs@0.4 esbuild";
+const INSTALL_PACKAGES: &str = "npm install --save-dev componentize-qjs@0.5 esbuild";
 /// The npm packages that the script needs, as folders of `node_modules`.
 const PACKAGES: [&str; 2] = ["componentize-qjs", "esbuild"];
 /// The script that bundles the sources and creates the component.
@@ -80,7 +80,6 @@ impl Project {
             });
         }
         let modules = node_modules(&folder, context.tools.node_modules.as_deref())?;
-        check_engine(&modules)?;
         Ok(Self {
             manifest,
             main,
@@ -216,28 +215,6 @@ fn node_modules(folder: &Path, fallback: Option<&Path>) -> Result<PathBuf, Build
     })
 }
 
-/// Refuses a newer componentize-qjs. From 0.5 on, it passes 64-bit integers as BigInts, so every call of a module would trap. The copies
-/// of the SDK in existing projects expect numbers.
-fn check_engine(modules: &Path) -> Result<(), BuildError> {
-    #[derive(Deserialize)]
-    struct Package {
-        version: semver::Version,
-    }
-    let manifest = modules.join("componentize-qjs/package.json");
-    let package = configurator_files::read_utf8(&manifest).ok();
-    match package.and_then(|text| serde_json::from_slice(&text).ok()) {
-        Some(Package { version }) if (version.major, version.minor) > (0, 4) => {
-            Err(BuildError::MissingTool {
-                language: Language::JavaScript,
-                subject: "componentize-qjs 0.4".to_owned(),
-                reason: format!("{} has version {version}", modules.display()),
-                install: INSTALL_PACKAGES.to_owned(),
-            })
-        }
-        _ => Ok(()),
-    }
-}
-
 /// Writes the script into `node_modules`, because Node.js resolves imports relative to the script's location.
 fn write_script(modules: &Path) -> Result<PathBuf, BuildError> {
     let folder = modules.join(".cache/configurator");
@@ -313,25 +290,7 @@ mod tests {
         let error = error.replace(&root.path().display().to_string(), "FOLDER");
         expect![[r#"
             cannot build a module in JavaScript without the package esbuild: it was not found in the node_modules of FOLDER or a parent folder
-            npm install --save-dev componentize-qjs@0.4 esbuild"#]].assert_eq(&error);
-    }
-
-    #[test]
-    fn an_engine_that_passes_bigints_is_refused() {
-        let root = tempfile::tempdir().unwrap();
-        with_packages(root.path(), &PACKAGES);
-        let check = |version: &str| {
-            let manifest = format!(r#"{{"version": "{version}"}}"#);
-            fs::write(root.path().join("componentize-qjs/package.json"), manifest).unwrap();
-            check_engine(root.path()).map_err(|error| error.to_string())
-        };
-        assert_eq!(check("0.4.5"), Ok(()));
-        assert!(check("1.0.0").is_err());
-        let error = check("0.5.0").unwrap_err();
-        expect![[r#"
-            cannot build a module in JavaScript without componentize-qjs 0.4: FOLDER has version 0.5.0
-            npm install --save-dev componentize-qjs@0.4 esbuild"#]]
-        .assert_eq(&error.replace(&root.path().display().to_string(), "FOLDER"));
+            npm install --save-dev componentize-qjs@0.5 esbuild"#]].assert_eq(&error);
     }
 
     #[test]

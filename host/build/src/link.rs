@@ -15,6 +15,7 @@ use wasm_encoder::{
 };
 use wasmparser::{DataKind, ElementKind, Operator};
 use wit_component::{ComponentEncoder, DecodedWasm, StringEncoding};
+use wit_parser::WorldItem;
 
 use self::libraries::{Libraries, Library, Source, Unsupported, at};
 use crate::interpreter;
@@ -25,6 +26,8 @@ const REALLOC: &str = "cabi_realloc";
 const ADAPTER: &str = "wasi_snapshot_preview1";
 /// The allocator of that adapter. The adapter's imports work with no other allocator.
 const ADAPTER_REALLOC: &str = "cabi_import_realloc";
+/// The package of the types with which componentize-py starts a module at build time.
+const INITIALIZATION: &str = "componentize-py:init/";
 
 /// Returns an equivalent component that exports only the interface `exported`, and that of an interpreter. It lacks the import
 /// `unused`, whose functions trap instead.
@@ -44,9 +47,12 @@ pub(crate) fn statically(
         world
             .exports
             .retain(|key, _| is_kept(&names.name_world_key(key), exported));
-        world
-            .imports
-            .retain(|key, _| Some(&*names.name_world_key(key)) != unused);
+        world.imports.retain(|key, item| {
+            let name = names.name_world_key(key);
+            // Only the dropped exports need types of the world itself.
+            let is_type = matches!(item, WorldItem::Type { .. });
+            Some(&*name) != unused && !name.starts_with(INITIALIZATION) && !is_type
+        });
     }
     let libraries = Libraries::read(component)?;
     let has_export = |library: &&Library<'_>| {

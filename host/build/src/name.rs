@@ -16,7 +16,7 @@ const GO: &str = "internal testdata vendor";
 const JAVASCRIPT: &str = "componentize_qjs esbuild";
 /// Python's keywords, the standard library modules that a module would shadow, and the build tools.
 const PYTHON: &str = "abc aifc and antigravity argparse array as assert ast async asyncio asyncore atexit audioop await base64 bdb binascii \
-    bisect break builtins bz2 calendar cgi cgitb chunk class cmath cmd code codecs codeop collections colorsys compileall componentize_py_types \
+    bisect break builtins bz2 calendar cgi cgitb chunk class cmath cmd code codecs codeop collections colorsys compileall componentize_py_exports componentize_py_types \
     compression concurrent configparser configurator_entry contextlib contextvars continue copy copyreg crypt csv ctypes curses dataclasses \
     datetime dbm decimal def del difflib dis distutils doctest elif else email encodings ensurepip enum errno except faulthandler fcntl filecmp \
     fileinput finally fnmatch for fractions from ftplib functools gc genericpath getopt getpass gettext glob global graphlib grp gzip hashlib \

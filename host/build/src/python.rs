@@ -20,11 +20,22 @@ use crate::{interpreter, link, sdk, tool, venv};
 
 /// The command that installs the build tool into a module's folder.
 pub(crate) const INSTALL: &str =
-    "python3 -m venv .venv && .venv/bin/pip install componentize-py==0.25.1";
+    "python3 -m venv .venv && .venv/bin/pip install componentize-py==0.26.0";
 /// The name of the Python module that is the component's entry point.
 const ENTRY: &str = "configurator_entry";
 /// The source of the entry module. Importing the user's module declares its handlers.
 const ENTRY_SOURCE: &str = include_str!("python/entry.py.in");
+/// The options that give the bindings the names by which the SDK imports them.
+const BINDINGS: [&str; 8] = [
+    "--bindings-module=wit_world",
+    "--import-interface-name=configurator:handler/cached-reads@0.1.0=cached_reads",
+    "--import-interface-name=configurator:handler/desired@0.1.0=desired",
+    "--import-interface-name=configurator:handler/log@0.1.0=log",
+    "--import-interface-name=configurator:handler/requests@0.1.0=requests",
+    "--import-interface-name=configurator:handler/types@0.1.0=types",
+    "--export-interface-name=configurator:handler/handler@0.1.0=handler",
+    "--export-interface-name=configurator:interpreter/program@0.1.0=program",
+];
 /// The note that the SDK leaves in the memory of a module with a straight-line handler.
 const CACHED_READS_NOTE: &[u8] = b"CONFIGURATOR:CACHED-READS";
 /// The Python modules that the entry module imports. They are not part of the SDK, so they also serve modules with an older SDK.
@@ -119,6 +130,10 @@ pub(crate) fn build(context: &mut BuildContext<'_>) -> Result<CompilerOutput, Bu
     };
     let output = context.work.join("module.wasm");
     let mut command = Command::new(&program);
+    // The projects of the last release name 0.25, which has these names by default, and lacks the options.
+    if !compiler.starts_with("0.25.") {
+        command.args(BINDINGS);
+    }
     command
         .arg("--wit-path")
         .arg(&wit)

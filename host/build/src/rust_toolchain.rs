@@ -4,7 +4,7 @@
 
 use std::env;
 use std::ffi::OsString;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
 use super::error::BuildError;
@@ -18,56 +18,29 @@ const STACK: usize = 256 * 1024;
 /// The compiler flags that select the custom backend of `getrandom`, and leave it undefined until the build links it.
 const GETRANDOM_FLAGS: &str = r#"--cfg=getrandom_backend="custom" -Clink-arg=--allow-undefined"#;
 
-const DEBIAN_CARGO: &str = "/usr/bin/cargo";
-const DEBIAN_RUSTC: &str = "/usr/bin/rustc";
-const DEBIAN_LINKER: &str = "/usr/bin/wasm-ld-19";
-
-/// A toolchain that can build modules. The default is the ordinary toolchain with rustup's target. The fallback is Debian's toolchain,
-/// which includes the sources of the standard library and builds it for the target.
+/// A toolchain that has the target of modules.
 #[derive(Debug)]
 pub struct Toolchain {
-    kind: Kind,
     version: String,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Kind {
-    Ordinary,
-    Debian,
-}
-
 impl Toolchain {
-    /// The Debian packages that form a complete toolchain.
-    pub const DEBIAN_PACKAGES: [&str; 4] = ["rustc-web", "cargo-web", "rust-web-src", "lld-19"];
-
     /// Finds the toolchain for this folder, which may have a `rust-toolchain.toml`.
     ///
     /// # Errors
-    /// Fails if no toolchain has the target. The error includes the commands that install it.
+    /// Fails if the toolchain lacks the target. The error includes the commands that install it.
     pub fn find(folder: &Path) -> Result<Self, BuildError> {
-        let found = match (has_target(folder), missing_debian_files().is_empty()) {
-            (true, _) => Self::from_kind(Kind::Ordinary, folder),
-            (false, true) => Self::from_kind(Kind::Debian, folder),
-            (false, false) => None,
-        };
-        found.ok_or_else(|| {
-            let rustc = rustc();
-            let has_rustc = stdout_of(&rustc, &["--version"], folder).is_some();
-            missing(&rustc.to_string_lossy(), has_rustc)
-        })
+        let rustc = rustc();
+        let output = stdout_of(&rustc, &["--version"], folder);
+        match output.as_deref().and_then(version_of) {
+            Some(version) if has_target(folder) => Ok(Self {
+                version: version.to_owned(),
+            }),
+            _ => Err(missing(&rustc.to_string_lossy(), output.is_some())),
+        }
     }
 
-    fn from_kind(kind: Kind, folder: &Path) -> Option<Self> {
-        let rustc = match kind {
-            Kind::Ordinary => rustc(),
-            Kind::Debian => DEBIAN_RUSTC.into(),
-        };
-        let output = stdout_of(rustc, &["--version"], folder)?;
-        let version = version_of(&output)?.to_owned();
-        Some(Self { kind, version })
-    }
-
-    /// Returns the version, such as `1.95.0`.
+    /// Returns the version, such as `1.100.0`.
     #[must_use]
     pub fn version(&self) -> &str {
         &self.version
@@ -76,26 +49,9 @@ impl Toolchain {
     /// Returns a `cargo build` command for the target in this folder. The caller adds the arguments that select what to build.
     #[must_use]
     pub fn command(&self, folder: &Path) -> Command {
-        let mut command = match self.kind {
-            Kind::Ordinary => Command::new(cargo()),
-            Kind::Debian => {
-                let mut command = Command::new(DEBIAN_CARGO);
-                command
-                    .env("RUSTC", DEBIAN_RUSTC)
-                    // Build the sources of the standard library with the stable compiler that they came with.
-                    .env("RUSTC_BOOTSTRAP", "1")
-                    .env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_LINKER", DEBIAN_LINKER)
-                    .env_remove("RUSTUP_TOOLCHAIN")
-                    .env_remove("RUSTC_WRAPPER")
-                    .env_remove("RUSTC_WORKSPACE_WRAPPER");
-                command
-            }
-        };
-        command.args(["build", "--target", TARGET]);
-        if self.kind == Kind::Debian {
-            command.arg("-Zbuild-std=std,panic_abort");
-        }
+        let mut command = Command::new(cargo());
         command
+            .args(["build", "--target", TARGET])
             .current_dir(folder)
             .env(
                 "CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS",
@@ -110,14 +66,7 @@ impl Toolchain {
 
 impl std::fmt::Display for Toolchain {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let version = &self.version;
-        match self.kind {
-            Kind::Ordinary => write!(f, "rustc {version} with the target {TARGET}"),
-            Kind::Debian => write!(
-                f,
-                "Debian's rustc {version} with a standard library built for {TARGET}"
-            ),
-        }
+        write!(f, "rustc {} with the target {TARGET}", self.version)
     }
 }
 
@@ -133,14 +82,11 @@ fn missing(rustc: &str, has_rustc: bool) -> BuildError {
         language: Language::Rust,
         subject: format!("rustc and the target {TARGET}"),
         reason,
-        install: format!(
-            "{rustup}rustup target add {TARGET}\nor, on Debian: sudo apt-get install {}",
-            Toolchain::DEBIAN_PACKAGES.join(" ")
-        ),
+        install: format!("{rustup}rustup target add {TARGET}"),
     }
 }
 
-/// Extracts `1.95.0` from `rustc 1.95.0 (59807616e 2026-04-14)`.
+/// Extracts `1.100.0` from `rustc 1.100.0 (COMMIT DATE)`.
 fn version_of(output: &str) -> Option<&str> {
     output
         .split_whitespace()
@@ -156,7 +102,7 @@ fn rustc() -> OsString {
     env::var_os("RUSTC").unwrap_or_else(|| "rustc".into())
 }
 
-/// Returns whether the ordinary toolchain of this folder has the standard library for the target.
+/// Returns whether the toolchain of this folder has the standard library for the target.
 fn has_target(folder: &Path) -> bool {
     let arguments = ["--print", "target-libdir", "--target", TARGET];
     let folder = stdout_of(rustc(), &arguments, folder);
@@ -172,19 +118,6 @@ fn contains_std(folder: &Path) -> bool {
         .any(|file| file.file_name().to_string_lossy().starts_with("libstd-"))
 }
 
-/// Returns the missing files of Debian's toolchain.
-#[must_use]
-pub fn missing_debian_files() -> Vec<PathBuf> {
-    let mut needed: Vec<PathBuf> = [DEBIAN_CARGO, DEBIAN_RUSTC, DEBIAN_LINKER]
-        .map(PathBuf::from)
-        .into();
-    if let Some(sysroot) = stdout_of(DEBIAN_RUSTC, &["--print", "sysroot"], Path::new(".")) {
-        needed.push(Path::new(&sysroot).join("lib/rustlib/src/rust/library/std"));
-    }
-    needed.retain(|path| !path.exists());
-    needed
-}
-
 #[cfg(test)]
 mod tests {
     use std::fs;
@@ -197,13 +130,11 @@ mod tests {
     fn a_missing_toolchain_is_reported_with_its_install_commands() {
         expect![[r#"
             cannot build a module in Rust without rustc and the target wasm32-unknown-unknown: rustc does not have this target installed
-            rustup target add wasm32-unknown-unknown
-            or, on Debian: sudo apt-get install rustc-web cargo-web rust-web-src lld-19"#]]
+            rustup target add wasm32-unknown-unknown"#]]
         .assert_eq(&missing("rustc", true).to_string());
         expect![[r#"
             cannot build a module in Rust without rustc and the target wasm32-unknown-unknown: cannot run rustc
-            see https://rustup.rs, and then: rustup target add wasm32-unknown-unknown
-            or, on Debian: sudo apt-get install rustc-web cargo-web rust-web-src lld-19"#]]
+            see https://rustup.rs, and then: rustup target add wasm32-unknown-unknown"#]]
         .assert_eq(&missing("rustc", false).to_string());
     }
 

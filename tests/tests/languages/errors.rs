@@ -187,7 +187,7 @@ fn a_tool_that_is_missing_is_named_with_the_command_that_installs_it() -> Result
             "python",
             expect![[r#"
             error: cannot build a module in Python without componentize-py: it was not found in the `.venv` of the module's folder or a parent folder, or on the PATH
-            python3 -m venv .venv && .venv/bin/pip install componentize-py==0.25.1
+            python3 -m venv .venv && .venv/bin/pip install componentize-py==0.26.0
         "#]],
         ),
         (

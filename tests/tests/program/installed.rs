@@ -129,8 +129,6 @@ impl Installation {
         .map(|(subcommand, arguments)| {
             self.program(subcommand, arguments)
                 .env("RUSTC", "missing-rustc")
-                // This stops the fallback to Debian's toolchain, on a system that has it.
-                .env("CARGO_BUILD_JOBS", "0")
         })
     }
 }
@@ -165,9 +163,8 @@ fn without_rust_the_error_names_the_module_and_the_remedies() -> Result<()> {
         let error = command.fails()?;
         let need = format!("needs the module {module}.wasm; name its folder with --modules");
         assert!(error.contains(&need), "{error}");
-        let is_debian = error.contains("-Zbuild-std");
         assert!(
-            is_debian || error.contains("rustup target add wasm32-unknown-unknown"),
+            error.contains("rustup target add wasm32-unknown-unknown"),
             "{error}"
         );
     }

@@ -21,7 +21,7 @@ const POLYFILLS = {
 const CRYPTO = 'configurator-sdk/install-crypto';
 /** The global through which the SDK's straight-line handlers ask the host for cached reads. */
 const TRY_READ = '__configuratorTryRead';
-const CACHED_READS = `import { tryRead } from 'configurator:handler/cached-reads@0.1.0'; globalThis.${TRY_READ} = tryRead;`;
+const CACHED_READS = `import { tryRead } from 'configurator:handler/cached-reads@0.1.0'; globalThis.${TRY_READ} = __adapter.tryRead(tryRead);`;
 const LOG = '(level, message, fields) => host.log(level, __locate(message), fields)';
 /** Finds the innermost frame outside the SDK, which is the folder `sdk` of a project or a package. */
 const PLACE_OF = String.raw`(stack) => __locate(stack).match(/[^\s()]+\.[cm]?[jt]sx?:\d+/g)?.find((place) => !/(sdk|javascript)\/src\//.test(place))`;
@@ -37,7 +37,7 @@ try {
     process.exit(0);
   }
   const code = isInterpreter ? '' : await reachableCode();
-  preloaded = isInterpreter ? [CRYPTO, ...Object.keys(POLYFILLS).map(polyfillFile)] : await polyfills(code);
+  preloaded = isInterpreter ? [CRYPTO, ...Object.keys(POLYFILLS).map(polyfillFile)] : polyfills(code);
   hasReads = isInterpreter || code.includes(TRY_READ);
   script = await lower(await bundle(preloaded, { sourcemap: 'inline', logLevel: 'warning' }, hasReads ? CACHED_READS : ''));
 } catch (error) {
@@ -52,7 +52,9 @@ const jsSource = `${script.code}
 var __handler;
 export { __handler as handler };${isInterpreter ? await interpreterEpilogue() : ''}
 function __locate(text) { return locate(text, ${JSON.stringify(positions)}); ${locate} }
+var __adapter = (${adapter})(${await passesBigInts()});
 await __load();
+__handler = __adapter.handler(__handler);
 (${makeRoom})();
 `;
 try {
@@ -75,7 +77,44 @@ function makeRoom() {
   return [new ArrayBuffer(512 << 10), {}];
 }
 
-/** Returns a world with only the imports that the code uses. The component imports all of them, and an older host may lack one. */
+/** Returns whether the engine represents 64-bit integers as BigInts, as it does since 0.5. */
+async function passesBigInts() {
+  const { version } = JSON.parse(await readFile(new URL('package.json', import.meta.resolve('componentize-qjs')), 'utf8'));
+  return !version.startsWith('0.4.');
+}
+
+/** Runs in the module. The SDK has numbers where the contract has 64-bit integers, so this converts them for an engine with BigInts. */
+function adapter(hasBigInts) {
+  const edit = (value, field, change) => (value?.[field] == null ? value : { ...value, [field]: change(value[field]) });
+  const each = (change) => (list) => list.map(change);
+  const converters = (integer) => {
+    const operation = (one) => (one.tag === 'secret' ? edit(one, 'val', (secret) => edit(secret, 'version', integer)) : one);
+    const requests = each((request) => edit(edit(request, 'timeout', integer), 'operation', operation));
+    const entries = each((entry) => edit(entry, 'timeout', integer));
+    const set = (one) => edit(edit(one, 'entries', entries), 'preTerminate', requests);
+    return { requests, plan: (one) => edit(edit(one, 'requests', (all) => edit(all, 'resourceRequests', requests)), 'desired', set) };
+  };
+  const big = (value) => (typeof value === 'number' ? BigInt(Math.trunc(value)) : value);
+  const [inward, outward] = [converters(Number), converters(big)];
+  const error = (one) => edit(one, 'retryAfter', big);
+  const outcomes = { again: big, wait: (wake) => edit(wake, 'after', big), failed: error };
+  const handle = (handler, name, input) => {
+    input.context.seed = Number(input.context.seed);
+    let output;
+    try {
+      output = handler.handle(name, edit(input, 'plan', inward.plan));
+    } catch (thrown) {
+      throw error(thrown);
+    }
+    return edit(edit(outward.plan(output), 'reads', outward.requests), 'outcome', (one) => edit(one, 'val', outcomes[one.tag]));
+  };
+  return {
+    tryRead: (tryRead) => (hasBigInts ? (reads) => tryRead(outward.requests(reads)) : tryRead),
+    handler: (handler) => (hasBigInts ? { describe: () => handler.describe(), handle: (name, input) => handle(handler, name, input) } : handler),
+  };
+}
+
+/** Returns a world with only the imports that the code uses, because the component imports all of them. */
 function world() {
   const imports = ['log', hasReads && 'cached-reads', preloaded.includes(CRYPTO) && 'wasi:random/random@0.2.0'].filter(Boolean);
   const program = isInterpreter ? 'export configurator:interpreter/program@0.1.0;' : '';
@@ -173,9 +212,9 @@ function reachableCode() {
 }
 
 /** Returns the files of the polyfills for the globals that the code names. Other modules do not pay for them. */
-async function polyfills(code) {
+function polyfills(code) {
   const used = usedGlobals(code);
-  const crypto = /getRandomValues|randomUUID/.test(code) && (await sdkHasCrypto()) ? [CRYPTO] : [];
+  const crypto = /getRandomValues|randomUUID/.test(code) ? [CRYPTO] : [];
   try {
     return crypto.concat(used.map(polyfillFile));
   } catch {
@@ -202,15 +241,6 @@ function hasCoreJs() {
 }
 
 /** Returns whether the module's copy of the SDK offers `crypto`. */
-async function sdkHasCrypto() {
-  try {
-    await bundle([CRYPTO], { logLevel: 'silent' });
-    return true;
-  } catch {
-    console.error('warning: the module will lack crypto: update its copy of configurator-sdk');
-    return false;
-  }
-}
 
 /**
  * Rewrites async functions as generators. They then use the SDK's `Promise`, because the engine runs no promise jobs during a call.

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use wasmparser::{
-    CanonicalFunction, ComponentAlias, ConstExpr, Data, Element, Export, ExternalKind, FromReader,
-    FuncType, FunctionBody, Import, Instance, KnownCustom, MemoryType, Name, Operator, Parser,
-    Payload, SectionLimited, TableType, TypeRef,
+    CanonicalFunction, ComponentAlias, ConstExpr, Data, Element, ElementKind, Export, ExternalKind,
+    FromReader, FuncType, FunctionBody, Import, Instance, KnownCustom, MemoryType, Name, Operator,
+    Parser, Payload, SectionLimited, TableType, TypeRef,
 };
 
 /// The reason why the build cannot link a component.
@@ -13,6 +13,8 @@ pub(crate) type Unsupported = Box<dyn std::error::Error + Send + Sync>;
 
 /// The table through which the generated glue of a component forwards calls to the host.
 const GLUE_TABLE: &str = "$imports";
+/// The module from which the glue imports the functions for that table.
+const GLUE_FUNCTIONS: &str = "actual";
 
 /// The definitions of all core instances, except for the glue.
 #[derive(Default)]
@@ -115,7 +117,9 @@ impl<'a> Libraries<'a> {
         module: &[Payload<'a>],
         resolve: impl Fn(&str, &str) -> Option<usize>,
     ) -> Result<Exports<'a>, Unsupported> {
-        if module.iter().any(is_glue) {
+        // The glue may also fill the table of the libraries.
+        let tables = imported_tables(module);
+        if module.iter().any(is_glue) && tables.iter().all(|name| *name == GLUE_TABLE) {
             return Ok(Exports::new());
         }
         let mut library = Library::default();
@@ -164,7 +168,13 @@ impl<'a> Libraries<'a> {
                     library.exports =
                         exports(&items(section)?, &library.functions, &library.globals)?;
                 }
-                Payload::ElementSection(section) => library.elements = items(section)?,
+                Payload::ElementSection(section) => {
+                    library.elements = items(section)?;
+                    library.elements.retain(|segment| {
+                        !matches!(segment.kind, ElementKind::Active { table_index, .. }
+                            if at(&tables, table_index.unwrap_or(0)).is_ok_and(|name| *name == GLUE_TABLE))
+                    });
+                }
                 Payload::DataSection(section) => library.data = items(section)?,
                 Payload::CustomSection(section) => self.name(&library, section.as_known())?,
                 Payload::StartSection { .. } => return Err("a library has a start function".into()),
@@ -185,6 +195,10 @@ impl<'a> Libraries<'a> {
     ) -> Result<(), Unsupported> {
         match (import.ty, definition) {
             (TypeRef::Func(_), Some(function)) => library.functions.push(function),
+            // Only the glue's own table has these functions, so any other use is out of bounds.
+            (TypeRef::Func(_), None) if import.module == GLUE_FUNCTIONS => {
+                library.functions.push(usize::MAX)
+            }
             (TypeRef::Func(signature), None) => {
                 let function = Function {
                     name: import.name,
@@ -259,6 +273,17 @@ fn nested<'a>(
         payload => Ok(payload),
     });
     checked.collect()
+}
+
+/// Returns the names of the tables that a module imports, in the order of their indexes.
+fn imported_tables<'a>(module: &[Payload<'a>]) -> Vec<&'a str> {
+    let sections = module.iter().filter_map(|payload| match payload {
+        Payload::ImportSection(section) => Some(section.clone()),
+        _ => None,
+    });
+    let imports = sections.flat_map(|section| section.into_imports().flatten());
+    let tables = imports.filter(|import| matches!(import.ty, TypeRef::Table(_)));
+    tables.map(|import| import.name).collect()
 }
 
 fn is_glue(payload: &Payload<'_>) -> bool {

@@ -10,7 +10,7 @@ use wasm_encoder::{
 };
 
 /// The file of the extension, in the work folder.
-pub(super) const FILE: &str = "python/_configurator_hash_seed.cpython-314-wasm32-wasi.so";
+pub(super) const FILE: &str = "python/_configurator_hash_seed.abi3.so";
 const VARIABLE: &[u8] = b"PYTHONHASHSEED=0\0";
 /// The part of the section `dylink.0` that has the size and alignment of a library's memory and table.
 const MEMORY_INFO: u8 = 1;

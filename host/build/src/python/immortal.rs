@@ -23,7 +23,7 @@ const MIN_IMMORTAL: u32 = 1 << 30;
 const LENGTH: u32 = 8;
 const ELEMENTS: u32 = 12;
 /// The error message for a Python version with a different memory layout.
-const UNKNOWN_LAYOUT: &str = "its objects do not have the memory layout of Python 3.14: build it with componentize-py 0.25, which includes that version";
+const UNKNOWN_LAYOUT: &str = "its objects do not have the memory layout of Python 3.15: build it with componentize-py 0.26, which includes that version";
 
 /// Returns the component with the objects in its note marked as immortal. Leaves a component without a note unchanged.
 ///

@@ -10,12 +10,11 @@ import configurator_sdk
 from componentize_py_types import Err  # type: ignore[import-not-found]
 from configurator_sdk import _cached_reads, component
 from configurator_sdk.component import Handler
+from wit_world import exports  # type: ignore[import-not-found]
 from wit_world.imports.cached_reads import try_read  # type: ignore[import-not-found]
 
 from . import compiler, loader, randomness, warm_up
 from .errors import SourceError
-
-__all__ = ["Handler", "Program"]
 
 # Importing these costs a call nothing. Any other standard module runs its top-level code in each instance that imports it.
 _PRELOADED = (
@@ -49,6 +48,8 @@ class Program:
 
 
 def _prepare() -> None:
+    exports.handler.guest(Handler)
+    exports.program.guest(Program)
     randomness.install()
     _configurator_stdlib.add_pbkdf2()
     sdk = [f"configurator_sdk.{module.name}" for module in pkgutil.iter_modules(configurator_sdk.__path__) if module.name[0] != "_"]
