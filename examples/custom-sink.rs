@@ -4,16 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use configurator_apiserver::{ApiServer, ApiServerOptions};
-use configurator_core::authorization::AuthorizedOperation;
-use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::request::Operation;
-use configurator_core::result::SinkResponse;
+use configurator_host::apiserver::{ApiServer, ApiServerOptions, Store};
 use configurator_host::host::Host;
 use configurator_host::modules::ModuleDirectory;
-use configurator_host::sinks::{Scope, Sink};
-use configurator_host::{objects, resource};
-use configurator_store::Store;
+use configurator_host::sinks::{
+    AuthorizedOperation, Fault, FaultKind, Operation, Scope, Sink, SinkResponse,
+};
+use configurator_host::{objects, resource, yaml};
 use kube::api::PatchParams;
 use serde_json::Value;
 use tokio::sync::Mutex;
@@ -58,7 +55,7 @@ async fn main() -> anyhow::Result<()> {
     };
     let options = ApiServerOptions::new(jiff::Timestamp::now);
     let client = kube::Client::new(ApiServer::open(Store::memory(), options).await?, "default");
-    let resources: Vec<Value> = configurator_yaml::from_multiple(&std::fs::read_to_string(file)?)?;
+    let resources: Vec<Value> = yaml::from_multiple(&std::fs::read_to_string(file)?)?;
     for object in resource::definitions().into_iter().chain(resources) {
         objects::apply(&client, &object, &PatchParams::apply("custom-sink")).await?;
     }

@@ -1,11 +1,10 @@
 //! Embeds a host in your own program: `cargo run --example embed -- MODULES CONFIGURATOR.yaml`.
 
-use configurator_apiserver::{ApiServer, ApiServerOptions};
+use configurator_host::apiserver::{ApiServer, ApiServerOptions, Store};
 use configurator_host::host::Host;
 use configurator_host::modules::ModuleDirectory;
-use configurator_host::objects;
 use configurator_host::resource::definitions;
-use configurator_store::Store;
+use configurator_host::{objects, yaml};
 use kube::Client;
 use kube::api::PatchParams;
 
@@ -19,7 +18,7 @@ async fn main() -> anyhow::Result<()> {
     let options = ApiServerOptions::new(jiff::Timestamp::now);
     let server = ApiServer::open(Store::memory(), options).await?;
     let client = Client::new(server, "default");
-    let configurator = configurator_yaml::from_str(&std::fs::read_to_string(file)?)?;
+    let configurator = yaml::from_str(&std::fs::read_to_string(file)?)?;
     for object in definitions().into_iter().chain([configurator]) {
         objects::apply(&client, &object, &PatchParams::apply("embed")).await?;
     }

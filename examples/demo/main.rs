@@ -14,11 +14,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_cli::terminal::{FAINT, GOOD, NAME, Terminal};
-use configurator_etcd::{EtcdConfigStore, EtcdOptions};
-use configurator_guest::options::GuestOptions;
+use configurator_host::apiserver::{ApiServer, ApiServerOptions};
+use configurator_host::apiserver::{Store, StoreOptions};
 use configurator_host::cluster;
+use configurator_host::etcd::{EtcdConfigStore, EtcdOptions};
+use configurator_host::guest::GuestOptions;
 use configurator_host::host::Host;
 use configurator_host::modules::ModuleDirectory;
 use configurator_host::objects;
@@ -28,8 +29,7 @@ use configurator_host::report::HostReport;
 use configurator_host::resource::definitions;
 use configurator_host::sinks::configstore::{ConfigStore, EmbeddedConfigStore};
 use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore};
-use configurator_store::{Store, StoreOptions};
-use configurator_vault::{VaultAuth, VaultOptions, VaultSecretStore};
+use configurator_host::vault::{VaultAuth, VaultOptions, VaultSecretStore};
 use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams, PostParams};
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Client, ResourceExt};
@@ -231,7 +231,7 @@ impl Demo {
 
     async fn apply_file(&self, file: &Path) -> Result<()> {
         let text = std::fs::read_to_string(file).with_context(|| file.display().to_string())?;
-        let objects: Vec<Value> = configurator_yaml::from_multiple(&text)?;
+        let objects: Vec<Value> = configurator_host::yaml::from_multiple(&text)?;
         for object in &objects {
             self.apply(object).await?;
         }
@@ -407,7 +407,7 @@ impl Demo {
         let manifests = workspace.join("configurators/manifests");
         self.apply_file(&manifests.join("crd.yaml")).await?;
         let declared = std::fs::read_to_string(manifests.join("configurator.yaml"))?;
-        let mut declared: Value = configurator_yaml::from_str(&declared)?;
+        let mut declared: Value = configurator_host::yaml::from_str(&declared)?;
         let databases = json!({
             "apiGroups": ["books.example"], "resources": ["databases"], "namespaces": ["*"],
             "verbs": ["get", "apply", "delete", "watch"],

@@ -36,16 +36,16 @@ use configurator_core::handler::CallLimits;
 use configurator_core::partition::Partition;
 use configurator_core::service_account::ServiceAccount;
 use configurator_core::time::Timestamp;
+use configurator_resource::{
+    self as resource, DeletionBySpec, InstancePolicySpec, LimitsSpec, ParametersSourceSpec,
+    SetsDeletionSpec, SetsSpec,
+};
 use kube::core::Selector;
 
 pub use self::capabilities::capabilities;
 pub use self::flows::{FlowSet, Flows};
 pub use self::machine::check_flow;
 pub use self::size::{format_bytes, parse_bytes};
-use crate::resource::{
-    self, DeletionBySpec, InstancePolicySpec, LimitsSpec, ParametersSourceSpec, SetsDeletionSpec,
-    SetsSpec,
-};
 
 /// The maximum length of a Configurator name. Kubernetes allows 63 characters in the last part of a finalizer's name.
 pub const MAX_NAME: usize = 63;
@@ -289,7 +289,6 @@ pub fn check(
             max_attempts: spec.retry.max_attempts.max(1),
             initial_delay: check_duration("spec.retry.initialDelay", spec.retry.initial_delay)?,
             max_delay: check_duration("spec.retry.maxDelay", spec.retry.max_delay)?,
-            recovers: true,
             max_resync_delay,
             ..RetryPolicy::default()
         },
@@ -301,7 +300,7 @@ pub fn check(
         secure_random: spec.secure_random.map(Into::into),
     };
     if spec.machine.is_some()
-        && spec.secure_random == Some(crate::resource::SecureRandomSpec::Fresh)
+        && spec.secure_random == Some(configurator_resource::SecureRandomSpec::Fresh)
     {
         let message = "cannot be Fresh in a machine, whose entries keep their numbers; draw new values in a phase that the machine enters again";
         return Err(invalid_field("spec.secureRandom", message));

@@ -8,11 +8,11 @@ use std::time::Duration;
 
 use configurator_core::first_readiness::{Facts, Lack, Unloaded, Wait, decide};
 use configurator_core::request::ObjectRef;
+use configurator_resource::HostStatus;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use crate::resource::HostStatus;
 use crate::shards::{LeaseReport, Shards};
 use crate::telemetry::metrics::{HostProblem, Metrics};
 use crate::telemetry::report::HostReport;

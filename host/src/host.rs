@@ -1,6 +1,6 @@
 //! The host as a library: [`HostBuilder`] builds a [`Host`], which you run in your own program.
 
-mod builder;
+pub(crate) mod builder;
 mod key_monitor;
 mod store_watches;
 
@@ -9,19 +9,19 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
+pub use configurator_core::capability::Capabilities;
 use configurator_core::request::SinkName;
+use configurator_tasks::{TaskKind, Tasks};
 use tokio::sync::{mpsc, watch};
 
-pub use self::builder::{
-    BuildError, DEFAULT_PARTITION_GRACE, DEFAULT_STATE_RETENTION, HostBuilder,
-};
+pub use self::builder::{BuildError, HostBuilder};
 use crate::configurator::supervisor::Supervisor;
 use crate::deletion::partitions;
 use crate::effects::parking::Prober;
 use crate::host_context::HostContext;
+pub use crate::machine::pending::CommandLimits;
 use crate::preview::Previewer;
 use crate::shards::Election;
-use crate::tasks::{TaskKind, Tasks};
 use crate::telemetry::events;
 use crate::telemetry::metrics::Metrics;
 use crate::telemetry::report::HostReport;
@@ -92,7 +92,6 @@ impl Host {
 
     /// Returns a check for a readiness probe, in addition to [`HostReport::is_ready`] or [`Webhooks::ready`]. It names what a new replica
     /// lacks to replace another one. Once it has returned `None`, it always does.
-    #[doc(hidden)]
     pub fn first_readiness_check(
         &self,
     ) -> impl Fn() -> Option<String> + Clone + Send + Sync + use<> {
@@ -101,7 +100,6 @@ impl Host {
     }
 
     /// Returns a source of annotations for the Lease of a host without shards. They name the statuses that the host cannot keep current.
-    #[doc(hidden)]
     pub fn lease_annotations(&self) -> impl Fn() -> BTreeMap<String, String> + Send + Sync + use<> {
         let metrics = self.metrics();
         move || metrics.lapse_annotations()
@@ -175,7 +173,6 @@ impl Host {
                 context.clock.clone(),
                 events,
                 event_delay,
-                |item| item,
             ),
         );
         tasks.spawn(
@@ -224,7 +221,7 @@ impl Host {
         );
         let readiness = context.first_readiness.clone();
         let client = context.client.clone();
-        let write_entry = move |key, entry: crate::resource::HostStatus| {
+        let write_entry = move |key, entry: configurator_resource::HostStatus| {
             let client = client.clone();
             async move {
                 crate::configurator::status::write_host(&client, &key, &entry.name, Some(&entry))

@@ -7,10 +7,14 @@ use std::time::Duration;
 use configurator_core::configurator::Configurator;
 use configurator_core::request::ObjectRef;
 use configurator_guest::runtime::GuestRuntime;
+use configurator_modules::ModuleSource;
+use configurator_sinks::configstore::ConfigStore;
+use configurator_sinks::response_budget::ResponseBudget;
+use configurator_sinks::secretstore::{SecretGenerator, SecretStore};
+use configurator_tasks::clock::SharedClock;
 use kube::Client;
 use tokio::sync::watch;
 
-use crate::clock::SharedClock;
 use crate::declaration::FlowSet;
 use crate::declaration::scope::HostScope;
 use crate::effects::call_mode::CallMode;
@@ -18,16 +22,12 @@ use crate::effects::declarative::DeclarativeRequests;
 use crate::effects::executor::Executor;
 use crate::effects::parking::Availability;
 use crate::machine::pending::CommandLimits;
-use crate::modules::ModuleSource;
 use crate::recording::Recorder;
 use crate::records::partitions::PartitionGate;
 use crate::records::random_keys::RandomKeys;
 use crate::records::seal::HostKey;
 use crate::sets::Stores;
 use crate::shards::{ClaimClient, Shards};
-use crate::sinks::configstore::ConfigStore;
-use crate::sinks::response_budget::ResponseBudget;
-use crate::sinks::secretstore::{SecretGenerator, SecretStore};
 use crate::telemetry::events::Publisher;
 use crate::telemetry::metrics::Metrics;
 use crate::telemetry::observer::SharedObserver;
@@ -40,7 +40,7 @@ pub(crate) struct HostContext {
     pub(crate) arrivals: Arc<crate::records::identity::Arrivals>,
     pub(crate) cache_budgets: Arc<crate::cache::CacheBudgets>,
     /// The sink without its guards, from which caches poll discovery.
-    pub(crate) kubernetes: Arc<crate::sinks::kubernetes::KubernetesSink>,
+    pub(crate) kubernetes: Arc<configurator_sinks::kubernetes::KubernetesSink>,
     pub(crate) clock: SharedClock,
     pub(crate) stores: HostStores,
     pub(crate) handlers: Handlers,
@@ -117,8 +117,6 @@ pub(crate) struct Settings {
     pub(crate) unreviewed: Option<ObjectRef>,
     /// True if requests to Kubernetes name their Configurator. Configurators then share no watch.
     pub(crate) identifies_requests: bool,
-    /// True if failed objects run again by themselves.
-    pub(crate) recovers: bool,
     pub(crate) state_retention: Duration,
     /// The time for which the host keeps a namespace's part of the stores after finding that the Namespace is missing.
     pub(crate) partition_grace: Duration,

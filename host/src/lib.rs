@@ -1,88 +1,179 @@
 #![doc = include_str!("../README.md")]
 
-pub use configurator_cluster::{self as cluster, objects};
-pub use configurator_modules as modules;
-#[cfg(any(feature = "http", feature = "oci"))]
-pub use configurator_network as network;
-pub use configurator_resource as resource;
-pub use configurator_sinks as sinks;
-pub use configurator_tasks::{self as tasks, clock};
-
-pub mod compat;
-pub mod configurator;
-pub mod declaration;
-pub mod deletion;
 pub mod host;
-pub mod machine;
 pub mod preview;
 pub mod recording;
-pub mod reseal;
-#[doc(hidden)]
-pub mod restore;
-pub mod rollout;
-pub mod run;
 pub mod shards;
-#[doc(hidden)]
-pub mod store_restore;
-pub mod tenancy;
 pub mod testplane;
 pub mod webhooks;
-pub mod worker;
 
-mod cache;
-mod effects;
-mod first_readiness;
-mod host_context;
-mod parameters;
-mod planner;
-mod records;
-mod sets;
-mod telemetry;
-mod watching;
-
-// Each of these modules has one public path, here. Code in this crate imports it from its folder.
-pub use self::effects::{call_mode, declarative, executor, parking, suspect_requests};
-pub use self::records::{ledger, seal};
-pub use self::telemetry::{events, metrics, observer, redaction, report};
-
-#[doc(hidden)]
-pub use self::cache::unchanged;
-#[doc(hidden)]
-pub use self::run::object_status::released::end_conditions;
-#[doc(hidden)]
-pub use self::telemetry::cause::of_step as cause_of_step;
-#[doc(hidden)]
-pub use self::watching::informers::list_and_watch;
-
-/// Finds and loads manifest files.
-pub mod manifest_files {
-    pub use crate::declaration::manifest_files::*;
-    #[doc(hidden)]
-    pub use crate::declaration::source_files::inline_source_files;
+/// The embedded Kubernetes-style API, and the store that holds its objects.
+#[cfg(feature = "apiserver")]
+pub mod apiserver {
+    pub use configurator_apiserver::{ApiServer, ApiServerOptions};
+    pub use configurator_store::{Store, StoreOptions};
 }
 
-/// The RBAC permissions that a host and its Configurators need.
-pub mod permissions {
-    pub use crate::declaration::permissions::*;
+/// The threads on which a host calls handlers.
+pub mod call_mode {
+    pub use crate::effects::call_mode::CallMode;
+}
+
+/// The time of a host.
+pub mod clock {
+    pub use configurator_core::time::Timestamp;
+    pub use configurator_tasks::clock::{Clock, SystemClock, VirtualClock};
+}
+
+/// The connection to a cluster.
+pub mod cluster {
+    pub use configurator_cluster::{
+        AccessError, Cluster, ConfigSource, connect, connect_to, with_retries,
+    };
+}
+
+/// The config store on etcd.
+#[cfg(feature = "etcd")]
+pub mod etcd {
+    pub use configurator_etcd::{EtcdConfigStore, EtcdOptions};
+}
+
+/// The limits of the sandbox, and the interpreters of source code and charts.
+pub mod guest {
+    pub use configurator_guest::compiler::Compiler;
+    pub use configurator_guest::options::GuestOptions;
+    pub use configurator_guest::runtime::GuestRuntime;
+    pub use configurator_guest::source::{Interpreters, SourceLanguage};
+}
+
+/// The metrics of a host.
+pub mod metrics {
+    pub use crate::telemetry::metrics::Metrics;
+}
+
+/// The sources of modules.
+pub mod modules {
+    pub use configurator_guest::bytes::ModuleBytes;
+    pub use configurator_modules::{
+        ExportedModule, FetchedModule, ModuleDirectory, ModulePolicies, ModuleSource,
+        ModuleSources, SourceError,
+    };
+    pub use configurator_resource::ModuleSpec;
+}
+
+/// Kubernetes objects as JSON.
+pub mod objects {
+    pub use configurator_cluster::objects::{api, apply, text};
+}
+
+/// The observer of runs, and what it receives.
+pub mod observer {
+    pub use configurator_core::handler::{CallFault, HandlerOutput};
+    pub use configurator_core::plan::Plan;
+    pub use configurator_core::result::RequestResult;
+    pub use configurator_core::run::{Call, Run, RunEnd};
+    pub use configurator_guest::module::Module;
+
+    pub use crate::telemetry::observer::{MachineNotice, NoObserver, Notice, RunObserver};
+}
+
+/// The health of a running host.
+pub mod report {
+    pub use crate::telemetry::report::{HostReport, ReconcilerReport};
+}
+
+/// The host's custom resources.
+pub mod resource {
+    pub use configurator_resource::{definitions, key_of};
 }
 
 /// The Configurators that a host runs.
 pub mod scope {
-    pub use crate::declaration::scope::*;
+    pub use crate::declaration::scope::HostScope;
+}
+
+/// The key that seals what a host stores.
+pub mod seal {
+    pub use crate::records::seal::StateKey;
+}
+
+/// The trait for a server that handlers can reach, and the stores.
+pub mod sinks {
+    pub use configurator_core::authorization::AuthorizedOperation;
+    pub use configurator_core::document::Document;
+    pub use configurator_core::fault::{Fault, FaultKind};
+    pub use configurator_core::request::{ExtensionRequest, ObjectRef, Operation};
+    pub use configurator_core::result::SinkResponse;
+    pub use configurator_sinks::{Scope, Sink, Sinks};
+
+    /// The store for the keys of handlers and the host's records.
+    pub mod configstore {
+        pub use configurator_core::layers::Write;
+        pub use configurator_sinks::configstore::{
+            Condition, ConfigStore, ConfigTransaction, EmbeddedConfigStore, Fence,
+            KubernetesRecordStore, TransactionOutcome,
+        };
+    }
+
+    /// The addresses that HTTP requests may reach.
+    #[cfg(feature = "http")]
+    pub mod http {
+        pub use configurator_sinks::http::HttpOptions;
+    }
+
+    /// The store for secrets.
+    pub mod secretstore {
+        pub use configurator_sinks::secretstore::{
+            EmbeddedSecretStore, KubernetesSecretStore, SealingKey, Secret, SecretGenerator,
+            SecretStore,
+        };
+    }
+}
+
+/// The tasks of a host.
+pub mod tasks {
+    pub use configurator_tasks::Tasks;
+}
+
+/// The secret store on Vault.
+#[cfg(feature = "vault")]
+pub mod vault {
+    pub use configurator_vault::{
+        SecretText, VaultAuth, VaultGrant, VaultOptions, VaultSecretStore,
+    };
 }
 
 /// Simulated workloads for the embedded API.
 pub mod workloads {
-    pub use crate::testplane::workloads::*;
+    pub use crate::testplane::workloads::install;
 }
 
-#[deprecated(
-    note = "import from `configurator`, `deletion`, `machine`, `run`, `tenancy` or the root"
-)]
-pub mod controller;
-
-/// The earlier path of [`modules`].
-#[deprecated(note = "use `modules`")]
-pub mod module_source {
-    pub use configurator_modules::*;
+/// Reads manifests as kubectl does.
+pub mod yaml {
+    pub use configurator_yaml::{from_multiple, from_str};
 }
+
+#[doc(hidden)]
+pub mod internal;
+
+mod cache;
+mod configurator;
+mod declaration;
+mod deletion;
+mod effects;
+mod first_readiness;
+mod host_context;
+mod machine;
+mod parameters;
+mod planner;
+mod records;
+mod reseal;
+mod restore;
+mod rollout;
+mod run;
+mod sets;
+mod store_restore;
+mod telemetry;
+mod tenancy;
+mod watching;
+mod worker;

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use configurator_cluster::objects;
 use configurator_core::ceiling::Ceiling;
 use configurator_core::document::Document;
 use configurator_core::request::ObjectRef;
+use configurator_resource::{ParametersReference, ParametersSourceSpec};
 use futures::StreamExt as _;
 use futures::stream::{BoxStream, SelectAll};
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
@@ -12,8 +14,6 @@ use kube::Client;
 use kube::api::{Api, ApiResource, PartialObjectMeta};
 use serde_json::{Map, Value, json};
 
-use crate::objects;
-use crate::resource::{ParametersReference, ParametersSourceSpec};
 use crate::telemetry::report::reason::Reason;
 use crate::telemetry::report::verdicts::Refusal;
 use crate::watching::informers::Watch;

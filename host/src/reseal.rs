@@ -7,10 +7,17 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt::Debug;
 use std::sync::Arc;
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects;
 use configurator_core::configurator::Configurator;
 use configurator_core::digest::digest_of;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::ObjectRef;
+use configurator_resource::flow::{ClusterFlow, Flow};
+use configurator_resource::object_set::ObjectSet;
+use configurator_resource::{self as resource, ClusterConfigurator, Stored, key_of};
+use configurator_sinks::configstore::ConfigStore;
+use configurator_sinks::secretstore::{STATE_KEY, SecretStore};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{Api, ApiResource, ListParams};
 use kube::core::GroupVersionKind;
@@ -18,18 +25,11 @@ use kube::discovery::{self, Scope};
 use kube::{Client, ResourceExt as _};
 use serde::de::DeserializeOwned;
 
-use crate::cluster::faults::fault_of;
 use crate::declaration::{self, FlowSet};
 use crate::machine::state_store::{LoadedState, RefusedState, StateStore};
-use crate::objects;
 use crate::records::identity::Origins;
 use crate::records::seal::{Evidence, HostKey, StateKey, random};
-use crate::resource::flow::{ClusterFlow, Flow};
-use crate::resource::object_set::ObjectSet;
-use crate::resource::{self, ClusterConfigurator, Stored, key_of};
 use crate::sets::{InventoryStore, RefusedInventory, origin_of};
-use crate::sinks::configstore::ConfigStore;
-use crate::sinks::secretstore::{STATE_KEY, SecretStore};
 
 /// The number of objects in one page of a list.
 const PAGE_SIZE: u32 = 200;

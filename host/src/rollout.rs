@@ -10,7 +10,6 @@ pub(crate) mod source_code;
 pub(crate) mod tally;
 pub(crate) mod version;
 
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
 use configurator_core::canary::health::Symptom;
@@ -18,7 +17,7 @@ use configurator_core::canary::{Cohort, Fraction, RunCounts};
 use configurator_core::document::Document;
 use configurator_core::module::RunModule;
 use configurator_core::plan::Failure;
-use configurator_core::run::{DepartedMember, Finish, Run, RunEnd, RunMember};
+use configurator_core::run::{DepartedMember, Run, RunEnd, RunMember};
 use configurator_guest::module::Module;
 use parking_lot::{Mutex, RwLock};
 
@@ -32,10 +31,6 @@ pub struct Rollout {
     tally: Mutex<Tally>,
 }
 
-// These traits are part of the released API. Each locked value is valid after every single assignment, so a panic cannot corrupt it.
-impl UnwindSafe for Rollout {}
-impl RefUnwindSafe for Rollout {}
-
 struct Modules {
     stable: Version,
     canary: Option<(Cohort, Version)>,
@@ -47,11 +42,6 @@ struct Modules {
 
 impl Rollout {
     /// Creates a rollout with this stable module. `rolled_back` is the digest of the last canary that the host rolled back.
-    #[must_use]
-    pub fn new(module: Arc<Module>, rolled_back: Option<String>) -> Self {
-        Self::of(module.into(), None, rolled_back)
-    }
-
     pub(crate) fn of(
         stable: Version,
         previous: Option<(String, Document)>,
@@ -145,10 +135,6 @@ impl Rollout {
     }
 
     /// Makes this module the stable one and ends the canary. All new runs use this module.
-    pub fn swap(&self, module: Arc<Module>) {
-        self.make_stable(module.into());
-    }
-
     pub(crate) fn make_stable(&self, version: Version) {
         self.update(|modules| {
             (modules.rolled_back).take_if(|rolled_back| rolled_back == version.digest());
@@ -161,11 +147,7 @@ impl Rollout {
         });
     }
 
-    /// Starts a canary. New runs of the objects in `fraction` use this module.
-    pub fn start_canary(&self, fraction: Fraction, module: Arc<Module>) {
-        self.start_cohort(fraction.into(), module.into());
-    }
-
+    /// Starts a canary. New runs of the objects in `cohort` use this module.
     pub(crate) fn start_cohort(&self, cohort: Cohort, canary: Version) {
         self.update(|modules| {
             (modules.rolled_back).take_if(|rolled_back| rolled_back == canary.digest());
@@ -204,13 +186,6 @@ impl Rollout {
     pub(crate) fn awaiting_promotion(&self) -> Option<(usize, String)> {
         let all = &self.tally.lock().awaiting_promotion;
         Some((all.len(), all.values().next()?.clone()))
-    }
-
-    /// Counts a finished run if it used the canary.
-    pub fn record(&self, module: &RunModule, finish: &Finish, departed: &[DepartedMember]) {
-        if self.is_canary(module) {
-            self.tally.lock().counts.record(finish, departed);
-        }
     }
 
     /// Returns whether an attempt has failures, and the stable module had each of them too.

@@ -1,5 +1,4 @@
 description: A cached read is a dependency, and a fault reaches it like any other request
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,5 +1,4 @@
 description: A ClusterConfigurator reads and writes in the partition of a namespace that its rules name
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,5 +1,4 @@
 description: The run continues immediately, and the host retries the request until it succeeds
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

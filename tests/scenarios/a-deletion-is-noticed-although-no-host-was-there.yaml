@@ -1,5 +1,4 @@
 description: The ledger tells the next host which object was deleted while no host ran, and that another object took its name
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,5 +1,4 @@
 description: A declarative request that fails permanently is reported in an Event on its object
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

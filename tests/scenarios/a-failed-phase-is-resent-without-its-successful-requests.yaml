@@ -1,5 +1,4 @@
 description: A retryable failure sends the phase again; requests that succeeded keep their result
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

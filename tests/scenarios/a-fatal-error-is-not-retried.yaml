@@ -1,5 +1,4 @@
 description: The host does not retry a handler's fatal error
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,5 +1,4 @@
 description: With deletion.by Finalizer an object stays until its deletion phases are done
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

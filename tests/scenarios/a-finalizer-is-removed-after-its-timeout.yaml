@@ -1,5 +1,4 @@
 description: Deletion phases that never succeed hold an object no longer than deletion.timeout
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,5 +1,4 @@
 description: An object that stops matching is cleaned up and released, even if no host saw the change
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

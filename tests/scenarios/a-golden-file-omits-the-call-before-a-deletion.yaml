@@ -1,5 +1,4 @@
 description: The host asks for the set of an owner that was deleted while no host ran. That call has no effect, so the golden file omits it
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,5 +1,4 @@
 description: Secret store, HTTP and extension requests wait for one another, and a failure stops only its dependents
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,5 +1,4 @@
 description: The host publishes a handler's Event on its object, and applies its status
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

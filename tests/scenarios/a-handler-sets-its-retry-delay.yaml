@@ -1,5 +1,4 @@
 description: The retry-after of a handler's error sets the delay before the next attempt
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,5 +1,4 @@
 description: A machine is running once the Deployment of its set is ready. Its upkeep repairs drift, and the set is deleted with the owner
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

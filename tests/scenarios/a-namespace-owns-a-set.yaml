@@ -1,5 +1,4 @@
 description: The next host ends the sets of deleted Namespaces, and gives a new Namespace with the same name its own set
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

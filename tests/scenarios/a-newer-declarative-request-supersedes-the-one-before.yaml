@@ -1,5 +1,4 @@
 description: A request for an older version of an object never overwrites the request for the newer version
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

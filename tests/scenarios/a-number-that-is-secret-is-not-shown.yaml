@@ -1,5 +1,4 @@
 description: A status that shows a secret number is applied without it
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

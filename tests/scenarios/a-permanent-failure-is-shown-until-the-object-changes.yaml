@@ -1,5 +1,4 @@
 description: After the last attempt, an object is in status.failures and has an Event. A change starts a new run
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,5 +1,4 @@
 description: Steps read, add, replace and remove, and the host executes the plan once
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

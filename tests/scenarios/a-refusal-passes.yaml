@@ -1,5 +1,4 @@
 description: With recovery, an object that a quota refused once succeeds at its early resync
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

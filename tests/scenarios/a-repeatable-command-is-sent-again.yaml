@@ -1,5 +1,4 @@
 description: The host repeats a command whose response is lost, if the handler has marked it as repeatable
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: Configurator

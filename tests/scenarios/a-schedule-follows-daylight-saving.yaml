@@ -1,5 +1,4 @@
 description: A schedule runs an object once a day, also on the day that lacks its time
-recovery: true
 start: 2026-03-28T00:00:00.000Z
 limit: 72h
 configurator:

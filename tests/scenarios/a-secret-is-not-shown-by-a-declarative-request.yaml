@@ -1,5 +1,4 @@
 description: The Event of a permanently failed declarative request omits the secrets of its run
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

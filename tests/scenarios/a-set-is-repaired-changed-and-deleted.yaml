@@ -1,5 +1,4 @@
 description: A set repairs drift, even after a long idle time. Its entries change, and it is deleted with its owner
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,5 +1,4 @@
 description: A set has a key of the config store, secrets and an object, and repairs drift in the stores
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,5 +1,4 @@
 description: With workloads, a Deployment becomes ready by itself, and the member that depends on it follows.
-recovery: true
 workloads: true
 configurator:
   apiVersion: configurator.dev/v1alpha1

@@ -1,5 +1,4 @@
 description: The status, headers and body of an HTTP response reach the next phase. A host that is not allowed is never called
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,5 +1,4 @@
 description: An output that breaks a rule is refused as a whole, and none of its requests are sent
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

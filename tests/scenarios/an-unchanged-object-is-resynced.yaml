@@ -1,5 +1,4 @@
 description: A resync runs an object that did not change
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

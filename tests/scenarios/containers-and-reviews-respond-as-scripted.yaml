@@ -1,5 +1,4 @@
 description: Commands, logs, reviews and the version get the responses of the scenario
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: Configurator

@@ -1,5 +1,4 @@
 description: onError determines the effect of a failed request. A serial output stops at the first uncaught failure
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,5 +1,4 @@
 description: Hooks run around the steps of a flow, whose arguments and results bypass them. Only a failed flow runs onFailure
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,5 +1,4 @@
 description: A key is written when the Job before it is complete, and the next phase sees the Job as it was then
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -1,5 +1,4 @@
 description: Values from the secret store are redacted from Events, status and failures
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

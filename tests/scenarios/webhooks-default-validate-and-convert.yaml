@@ -1,5 +1,4 @@
 description: The API calls the webhooks of the Configurator, in the watched version.
-recovery: true
 configurator: ../modules/webhooks/configurator.yaml
 manifests: [../modules/webhooks/crd.yaml]
 steps:

@@ -1,5 +1,4 @@
 description: Configurators with only webhooks review scale, read from the cache, and name the invalid fields.
-recovery: true
 configurator: ../modules/webhooks/scaled.yaml
 manifests: [../modules/webhooks/crd.yaml]
 steps:

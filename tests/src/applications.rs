@@ -11,7 +11,7 @@ use std::fmt::Debug;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
-use configurator_host::objects::text;
+use configurator_cluster::objects::text;
 use configurator_host::workloads::install;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;

@@ -28,7 +28,7 @@ impl ConsoleClient {
         let url = Regex::new(r"(http://127\.0\.0\.1:\d+)/(\w{32})/")?;
         let output = program.until_stdout("the URL of the console", |text| url.is_match(text))?;
         let (_, [origin, token]) = url.captures(&output).context("no URL")?.extract();
-        configurator_host::network::ensure_crypto_provider();
+        configurator_network::ensure_crypto_provider();
         let http = Client::builder().no_proxy().timeout(WAIT_TIMEOUT).build()?;
         Ok(Self {
             http,

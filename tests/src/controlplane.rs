@@ -9,10 +9,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use configurator_cluster::{self as cluster, Cluster};
 use configurator_etcd::{EtcdConfigStore, EtcdOptions};
-use configurator_host::cluster::{self, Cluster};
-use configurator_host::sinks::configstore::EmbeddedConfigStore;
-use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey};
+use configurator_sinks::configstore::EmbeddedConfigStore;
+use configurator_sinks::secretstore::{EmbeddedSecretStore, SealingKey};
 use configurator_vault::{VaultAuth, VaultOptions, VaultSecretStore};
 use etcd_client::{Certificate, ConnectOptions, Identity, TlsOptions};
 use kube::Client;

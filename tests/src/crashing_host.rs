@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use anyhow::Result;
-use configurator_host::resource::definitions;
-use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey};
+use configurator_resource::definitions;
+use configurator_sinks::secretstore::{EmbeddedSecretStore, SealingKey};
 use kube::Client;
 use serde_json::{Value, json};
 use tempfile::TempDir;

@@ -9,7 +9,7 @@ use axum::body::{Body, Bytes};
 use axum::extract::State as Shared;
 use axum::http::HeaderMap;
 use axum::response::Response;
-use configurator_host::sinks::http::HttpOptions;
+use configurator_sinks::http::HttpOptions;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 

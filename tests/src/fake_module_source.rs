@@ -4,8 +4,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use configurator_host::modules::{FetchedModule, ModulePolicies, ModuleSource, SourceError};
-use configurator_host::resource::ModuleSpec;
+use configurator_modules::{FetchedModule, ModulePolicies, ModuleSource, SourceError};
+use configurator_resource::ModuleSpec;
 
 /// A source that returns the same module for every spec. Clones share state.
 #[derive(Clone)]

@@ -8,7 +8,7 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::{KubernetesVerb, Operation};
 use configurator_core::result::SinkResponse;
-use configurator_host::sinks::{Scope, Sink, Sinks};
+use configurator_sinks::{Scope, Sink, Sinks};
 use tokio::sync::watch;
 
 /// The gate's treatment of operations.
@@ -150,7 +150,7 @@ impl Sink for GatedSink {
 #[cfg(test)]
 mod tests {
     use configurator_core::request::SinkName;
-    use configurator_host::sinks::AbsentSink;
+    use configurator_sinks::AbsentSink;
 
     use super::*;
 

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
-use configurator_host::sinks::StoreWatch;
-use configurator_host::sinks::configstore::{
+use configurator_sinks::StoreWatch;
+use configurator_sinks::configstore::{
     Condition, ConfigStore, ConfigTransaction, Fence, TransactionOutcome,
 };
 

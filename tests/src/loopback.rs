@@ -6,7 +6,7 @@ static REFUSED: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
 /// Gives all later clients of this process a connector that records and refuses every destination except loopback.
 pub fn confine() {
-    configurator_host::network::confine_to_loopback(|host| {
+    configurator_network::confine_to_loopback(|host| {
         REFUSED
             .lock()
             .unwrap_or_else(PoisonError::into_inner)

@@ -3,8 +3,8 @@
 use std::fmt::Write as _;
 
 use anyhow::{Context as _, Result};
-use configurator_host::objects;
-use configurator_host::resource::command::{Command, CommandPhase};
+use configurator_cluster::objects;
+use configurator_resource::command::{Command, CommandPhase};
 use kube::api::{Api, DynamicObject, PostParams};
 use kube::{Client, ResourceExt as _};
 use serde_json::{Value, json};

@@ -16,7 +16,7 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::{ConfigOperation, Operation};
 use configurator_core::result::SinkResponse;
 use configurator_host::host::HostBuilder;
-use configurator_host::sinks::{Scope, Sink, Sinks};
+use configurator_sinks::{Scope, Sink, Sinks};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 

@@ -158,13 +158,13 @@ impl Proxy {
     /// # Errors
     /// Fails if `server` is not a URL, or the certificates cannot be read.
     pub async fn start_http(info: &ConnectionInfo, server: &str, seed: u64) -> Result<Self> {
-        configurator_host::network::ensure_crypto_provider();
+        configurator_network::ensure_crypto_provider();
         let mut roots = RootCertStore::empty();
         for certificate in certificates(&info.ca)? {
             roots.add(certificate)?;
         }
         let client_tls =
-            ClientConfig::builder_with_provider(configurator_host::network::ring_provider().into())
+            ClientConfig::builder_with_provider(configurator_network::ring_provider().into())
                 .with_safe_default_protocol_versions()?
                 .with_root_certificates(roots)
                 .with_no_client_auth();
@@ -177,7 +177,7 @@ impl Proxy {
         let server_certificates = certificates(&info.dir.join("server.crt"))?;
         let key = PrivateKeyDer::from_pem_file(info.dir.join("server.key"))?;
         let mut tls =
-            ServerConfig::builder_with_provider(configurator_host::network::ring_provider().into())
+            ServerConfig::builder_with_provider(configurator_network::ring_provider().into())
                 .with_safe_default_protocol_versions()?
                 .with_no_client_auth()
                 .with_single_cert(server_certificates, key)?;

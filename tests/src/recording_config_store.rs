@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use async_trait::async_trait;
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
-use configurator_host::sinks::configstore::{ConfigStore, Fence};
+use configurator_sinks::configstore::{ConfigStore, Fence};
 use tokio::sync::watch;
 
 use crate::intercepted::{InterceptedStore, Interceptor};

@@ -108,7 +108,7 @@ impl RegistryServer {
     /// # Errors
     /// Fails if the CA certificate cannot be read.
     pub fn client(&self) -> Result<reqwest::Client> {
-        configurator_host::network::ensure_crypto_provider();
+        configurator_network::ensure_crypto_provider();
         let ca = reqwest::Certificate::from_pem(&fs::read(&self.ca)?)?;
         Ok(reqwest::Client::builder()
             .add_root_certificate(ca)

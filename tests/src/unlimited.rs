@@ -7,7 +7,7 @@ use configurator_core::fault::Fault;
 use configurator_core::field_manager;
 use configurator_core::request::Operation;
 use configurator_core::result::SinkResponse;
-use configurator_host::sinks::{Scope, Sink};
+use configurator_sinks::{Scope, Sink};
 
 /// The namespace of the object on whose behalf the sink executes operations.
 pub const NAMESPACE: &str = "shop";

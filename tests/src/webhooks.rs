@@ -4,7 +4,7 @@ use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use configurator_host::objects;
+use configurator_cluster::objects;
 use serde_json::{Value, json};
 
 use crate::program::Program;
@@ -65,7 +65,7 @@ pub fn issued_secret() -> Result<Value> {
 
 /// Returns a client that trusts only this certificate.
 pub fn client(certificate: &[u8]) -> Result<reqwest::Client> {
-    configurator_host::network::ensure_crypto_provider();
+    configurator_network::ensure_crypto_provider();
     let builder = reqwest::Client::builder()
         .no_proxy()
         .http1_only()

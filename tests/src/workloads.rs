@@ -8,14 +8,14 @@ use anyhow::{Context as _, Result};
 use async_trait::async_trait;
 use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_host::call_mode::CallMode;
-use configurator_host::clock::{Clock as _, VirtualClock};
 use configurator_host::host::HostBuilder;
-use configurator_host::modules::{
+use configurator_host::workloads;
+use configurator_modules::{
     FetchedModule, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,
 };
-use configurator_host::resource::ModuleSpec;
-use configurator_host::workloads;
+use configurator_resource::ModuleSpec;
 use configurator_store::Store;
+use configurator_tasks::clock::{Clock as _, VirtualClock};
 use http::Request;
 use kube::Client;
 use kube::client::Body;

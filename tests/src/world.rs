@@ -7,27 +7,27 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use configurator_apiserver::{ApiServer, ApiServerOptions};
+use configurator_cluster::Cluster;
+use configurator_cluster::objects;
 use configurator_core::backoff::mix;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::cluster::Cluster;
 use configurator_host::host::{DefaultPolicy, Host, HostBuilder};
 use configurator_host::metrics::Metrics;
-use configurator_host::modules::ModuleDirectory;
-use configurator_host::objects;
 use configurator_host::preview::Previewer;
 use configurator_host::report::HostReport;
-use configurator_host::resource::definitions;
 use configurator_host::scope::HostScope;
 use configurator_host::shards::Sharding;
-use configurator_host::sinks::configstore::{
+use configurator_modules::ModuleDirectory;
+use configurator_resource::definitions;
+use configurator_sinks::configstore::{
     ConfigStore, EmbeddedConfigStore, KubernetesRecordStore, is_host_key,
 };
-use configurator_host::sinks::secretstore::{
+use configurator_sinks::secretstore::{
     EmbeddedSecretStore, KubernetesSecretStore, SealingKey, SecretStore,
 };
-use configurator_host::tasks::Tasks;
 use configurator_store::{OpenError, Store, StoreOptions};
+use configurator_tasks::Tasks;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::Client;
 use kube::api::{Api, DynamicObject, PatchParams};

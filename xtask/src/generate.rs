@@ -2,7 +2,6 @@
 
 use anyhow::Result;
 
-use crate::compat::public_items;
 use crate::stages::Stages;
 use crate::test;
 
@@ -24,7 +23,6 @@ impl Generate {
         if self.kinds {
             test::update("reference::kinds", &mut stages)?;
         }
-        stages.run("public items", public_items::write)?;
         println!("The generated files are current. Read `git diff` before you commit them.");
         Ok(())
     }

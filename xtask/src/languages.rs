@@ -93,17 +93,31 @@ pub fn install_npm_packages(name: &str, sources: &str) -> Result<PathBuf> {
 }
 
 fn python_venv() -> Result<PathBuf> {
-    let requirements = cargo::workspace().join(SOURCES).join("requirements.txt");
+    install_venv("venv", "requirements.txt")
+}
+
+/// Installs the build tools that the Python projects of the last release name.
+pub fn released_python_venv() -> Result<PathBuf> {
+    install_venv("released-venv", "released-requirements.txt")
+}
+
+fn install_venv(name: &str, requirements: &str) -> Result<PathBuf> {
+    let requirements = cargo::workspace().join(SOURCES).join(requirements);
     let files = [requirements.clone()];
-    cache::install("languages/venv", &files, &["python3", "-VV"], |folder| {
-        run(Command::new("python3").args(["-m", "venv"]).arg(folder))?;
-        let mut pip = Command::new(folder.join("bin/python"));
-        pip.args(["-m", "pip", "install", "--quiet", "--no-input"])
-            .args(["--disable-pip-version-check", "--only-binary", ":all:"])
-            .arg("--requirement")
-            .arg(&requirements);
-        run(&mut pip)
-    })
+    cache::install(
+        &format!("languages/{name}"),
+        &files,
+        &["python3", "-VV"],
+        |folder| {
+            run(Command::new("python3").args(["-m", "venv"]).arg(folder))?;
+            let mut pip = Command::new(folder.join("bin/python"));
+            pip.args(["-m", "pip", "install", "--quiet", "--no-input"])
+                .args(["--disable-pip-version-check", "--only-binary", ":all:"])
+                .arg("--requirement")
+                .arg(&requirements);
+            run(&mut pip)
+        },
+    )
 }
 
 /// Runs a tool, and shows its output.

@@ -23,7 +23,6 @@ mod test;
 mod cache;
 mod cargo;
 mod chainsaw;
-mod compat;
 mod conda;
 mod cross;
 mod debian;
@@ -31,6 +30,7 @@ mod fuzz;
 mod go;
 mod helm;
 mod languages;
+mod last_release;
 mod lint;
 mod metadata;
 mod node;
@@ -67,7 +67,7 @@ enum Task {
     Test(test::Test),
     /// Run what a change must pass: lints, the quick tests, and the tests on real servers and in other languages.
     Ci(test::Ci),
-    /// Rewrite the generated files: CRDs, manifests, reference pages and the lists of public items.
+    /// Rewrite the generated files: CRDs, manifests and reference pages.
     Generate(generate::Generate),
     /// Build the documentation site, and print where it is.
     Book(book::Book),

@@ -1,5 +1,4 @@
 description: A Deployment of the namespace gets its budget, and one of another namespace does not
-recovery: true
 objects:
   - {apiVersion: v1, kind: Namespace, metadata: {name: team-a}}
   - {apiVersion: v1, kind: Namespace, metadata: {name: team-b}}

@@ -1,5 +1,4 @@
 description: An upgrade runs an unchanged migration again, and its failure keeps the other objects as they are
-recovery: true
 manifests: [../crd.yaml]
 objects:
   - apiVersion: v1

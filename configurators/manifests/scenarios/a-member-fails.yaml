@@ -1,5 +1,4 @@
 description: A Deployment that exceeds its progress deadline fails the Application, and its caller is not created
-recovery: true
 manifests: [../crd.yaml]
 objects:
   - {apiVersion: v1, kind: Namespace, metadata: {name: shop}}

@@ -1,5 +1,4 @@
 description: A Deployment waits for the one that it calls, and the status reports when that one stops being ready
-recovery: true
 manifests: [../crd.yaml]
 objects:
   - {apiVersion: v1, kind: Namespace, metadata: {name: shop}}

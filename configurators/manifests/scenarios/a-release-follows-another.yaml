@@ -1,5 +1,4 @@
 description: A release comes up in order, drift is corrected, the next release prunes, and a deletion removes everything
-recovery: true
 manifests: [../crd.yaml]
 objects:
   - {apiVersion: v1, kind: Namespace, metadata: {name: shop}}

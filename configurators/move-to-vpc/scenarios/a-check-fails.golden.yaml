@@ -65,24 +65,29 @@ end:
             prechkInstance:
               description: Instance checks
               done: false
+              endTime: "2026-01-31T08:00:00.000Z"
               startTime: "2026-01-31T08:00:00.000Z"
               state:
                 prechkInsInSrcVpc:
                   description: All instances are in the source network
                   done: false
+                  endTime: "2026-01-31T08:00:00.000Z"
                   startTime: "2026-01-31T08:00:00.000Z"
                 prechkInsStateRunning:
                   description: All instances exist and run
                   done: false
+                  endTime: "2026-01-31T08:00:00.000Z"
                   startTime: "2026-01-31T08:00:00.000Z"
             prechkNetwork:
               description: Network checks
               done: false
+              endTime: "2026-01-31T08:00:00.000Z"
               startTime: "2026-01-31T08:00:00.000Z"
               state:
                 prechkCIDR:
                   description: The networks have matching subnets
                   done: false
+                  endTime: "2026-01-31T08:00:00.000Z"
                   startTime: "2026-01-31T08:00:00.000Z"
                 prechkIPsNotOccupied:
                   description: No address is taken in the target network
@@ -92,6 +97,7 @@ end:
                 prechkVpcAppId:
                   description: Both networks belong to the account
                   done: false
+                  endTime: "2026-01-31T08:00:00.000Z"
                   startTime: "2026-01-31T08:00:00.000Z"
           view: CheckList
           visit: 2
@@ -366,7 +372,7 @@ runs:
     - reasons:
         PreFlight: the access key AKID belongs to the account 1250000001, not to 7
   ends:
-  - "failed permanently at attempt 1: ResourceGeneric: phase \"PreFlight/prechkAccount/prechkSecretAppId\": the handler returned an error: the access key AKID belongs to the account 1250000001, not to 7"
+  - "failed permanently at attempt 1: ResourceGeneric: the access key AKID belongs to the account 1250000001, not to 7 (phase \"PreFlight/prechkAccount/prechkSecretAppId\")"
   objects:
   - Added default/web
 - calls:

@@ -1,5 +1,4 @@
 description: The key belongs to another account, so the move does not start
-recovery: true
 manifests: [../crd.yaml]
 secrets: {cloud-key: the-key-that-nobody-may-see}
 objects:

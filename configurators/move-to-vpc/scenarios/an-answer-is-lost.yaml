@@ -1,5 +1,4 @@
 description: The response to binding a public address is lost. The host does not resend the request, and a person checks and resumes the move
-recovery: true
 manifests: [../crd.yaml]
 secrets: {cloud-key: the-key-that-nobody-may-see}
 objects:

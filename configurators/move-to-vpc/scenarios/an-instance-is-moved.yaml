@@ -1,5 +1,4 @@
 description: An instance with a second interface and a public address moves after an approval, across a host restart
-recovery: true
 manifests: [../crd.yaml]
 secrets: {cloud-key: the-key-that-nobody-may-see}
 objects:

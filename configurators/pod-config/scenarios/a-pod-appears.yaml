@@ -1,5 +1,4 @@
 description: A Pod takes its configuration from Node, Namespace, workload and itself
-recovery: true
 objects:
   - apiVersion: v1
     kind: Node

@@ -1,5 +1,4 @@
 description: Deleting a Pod removes its ConfigMap and its keys, even across a host restart
-recovery: true
 objects:
   - apiVersion: v1
     kind: Namespace

@@ -1,5 +1,4 @@
 description: A restart of the host runs every Pod again and changes nothing
-recovery: true
 objects:
   - apiVersion: v1
     kind: Namespace

@@ -1,5 +1,4 @@
 description: A conflict restarts the run from the root phase
-recovery: true
 objects:
   - apiVersion: v1
     kind: Namespace

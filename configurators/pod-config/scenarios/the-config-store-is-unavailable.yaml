@@ -1,5 +1,4 @@
 description: An outage parks the run until the store is available again, and consumes no attempt
-recovery: true
 objects:
   - apiVersion: v1
     kind: Namespace

@@ -9,7 +9,7 @@
 
 use std::collections::BTreeMap;
 
-use configurator_sdk::bindings::configurator::handler::requests::{
+use configurator_sdk::operation::{
     ConfigAppConfVerb, ConfigOperation, ConfigTwoLayersVerb, ConfigVerb,
 };
 use configurator_sdk::{ErrorKind, Input, Operation, RequestResult, RequestSink};

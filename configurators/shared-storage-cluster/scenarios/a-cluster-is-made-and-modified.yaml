@@ -1,5 +1,4 @@
 description: A cluster is created as its storage and Pods become ready, across a host restart. Then its class changes
-recovery: true
 manifests: [../crd.yaml, ../create-shared-storage-cluster.yaml, ../rebuild-pods.yaml]
 objects:
   - apiVersion: db.example.org/v1

@@ -1,5 +1,4 @@
 description: The class is unknown. A person follows the guidance and resumes the flow
-recovery: true
 manifests: [../crd.yaml, ../create-shared-storage-cluster.yaml, ../rebuild-pods.yaml]
 objects:
   - apiVersion: db.example.org/v1

@@ -1,5 +1,4 @@
 description: A change of one Deployment writes what changed and nothing else
-recovery: true
 objects:
   - {apiVersion: v1, kind: Namespace, metadata: {name: shop}}
   - apiVersion: apps/v1

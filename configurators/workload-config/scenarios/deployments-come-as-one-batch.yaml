@@ -1,5 +1,4 @@
 description: Deployments that appear together are handled by one call per phase
-recovery: true
 objects:
   - {apiVersion: v1, kind: Namespace, metadata: {name: shop}}
   - apiVersion: apps/v1

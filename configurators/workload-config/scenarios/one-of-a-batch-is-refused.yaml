@@ -1,5 +1,4 @@
 description: A failed request that names its object fails only that object, and the rest of the batch succeeds
-recovery: true
 objects:
   - {apiVersion: v1, kind: Namespace, metadata: {name: shop}}
   - apiVersion: apps/v1

@@ -1,5 +1,4 @@
 description: The user is created, changed, and deleted after an outage of the API
-recovery: true
 manifests: [../definition.yaml, ../account.yaml]
 http:
   - {method: GET, url: "endpoint://users/ada", status: 404, times: 1}

@@ -1,5 +1,4 @@
 description: The validating webhook checks the schedule in both versions
-recovery: true
 manifests: [../definition.yaml]
 steps:
   - denied:

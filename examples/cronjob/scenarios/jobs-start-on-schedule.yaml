@@ -1,5 +1,4 @@
 description: A CronJob of v1 gets its defaults, starts Jobs in its time zone, and removes the finished ones
-recovery: true
 manifests: [../definition.yaml]
 steps:
   - apply:

@@ -1,5 +1,4 @@
 description: New data starts a rollout, even if it changed while no host ran. A new label or a deletion starts none
-recovery: true
 manifests: [../sample.yaml]
 steps:
   - apply: {apiVersion: v1, kind: ConfigMap, metadata: {name: settings, namespace: default}, data: {color: blue}}

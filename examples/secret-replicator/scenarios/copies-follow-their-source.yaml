@@ -1,5 +1,4 @@
 description: Copies follow the data and the namespaces, go with their source, and replace no other Secret
-recovery: true
 manifests: [../namespace.yaml, ../sample.yaml]
 objects:
   - {apiVersion: v1, kind: Namespace, metadata: {name: own, labels: {team: web}}}

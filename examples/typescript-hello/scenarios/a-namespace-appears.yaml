@@ -1,5 +1,4 @@
 description: A Namespace gets its ConfigMap
-recovery: true
 objects:
   - {apiVersion: v1, kind: Namespace, metadata: {name: shop}}
 expect:

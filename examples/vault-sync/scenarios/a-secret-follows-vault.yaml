@@ -1,5 +1,4 @@
 description: The Secret follows a rotation, and keeps its last data when the value disappears from Vault
-recovery: true
 manifests: [../definition.yaml, ../sample.yaml]
 secrets: {namespaces/default/uid-of(Namespace default)/apps/db: {password: first}}
 steps:

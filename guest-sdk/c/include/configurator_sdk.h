@@ -53,7 +53,6 @@
 #include "configurator/kubernetes.h"
 #include "configurator/secretstore.h"
 
-#include "configurator/compat.h"
 #include "configurator/json.h"
 #include "configurator/log.h"
 #include "configurator/memory.h"

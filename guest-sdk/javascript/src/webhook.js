@@ -47,7 +47,7 @@ function admit(object, cluster, review, ifAllowed) {
   /** @type {string[]} */
   const warnings = [];
   const warn = (/** @type {string} */ message) => void warnings.push(String(message));
-  /** An earlier host refuses even an empty list. @type {{ causes?: object[] }} */
+  /** @type {{ causes?: object[] }} */
   const invalid = {};
   const denyField = (/** @type {string} */ field, /** @type {string} */ message) => {
     (invalid.causes ??= []).push({ field: String(field), message: String(message) });

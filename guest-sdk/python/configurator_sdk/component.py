@@ -53,7 +53,7 @@ def prepare() -> None:
     _warm_up.run(Handler().handle)
     if _cached_reads.is_needed:
         _cached_reads.try_read = try_read
-        # Without this note, the build removes the import, so that older hosts accept the module.
+        # Without this note, the build removes the import.
         _NOTES.append(b"configurator:cached-reads".upper())
     # The current objects never become garbage. An instance rarely lives long enough to collect any.
     gc.collect()

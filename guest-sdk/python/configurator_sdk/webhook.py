@@ -113,7 +113,6 @@ def _admission(name: str, *, is_mutating: bool) -> Callable[[Review], Review]:
                         raise
                     log.error(_traceback())
                     verdict["error"] = f"{type(error).__name__}: {error}"
-            # An earlier host refuses even an empty list.
             invalid = {"causes": request.causes} if request.causes else {}
             if cluster._suspension is not None:
                 # The host does not call again after a failed read.

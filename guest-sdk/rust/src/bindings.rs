@@ -1,6 +1,6 @@
 //! The bindings that `wit-bindgen` generates from the contract. `cargo xtask generate` rewrites them.
 //!
-//! The crate re-exports the types at its root under shorter names, and adds builders and accessors to them.
+//! The crate re-exports the types at its root and in `operation`, and adds builders and accessors to them.
 #![allow(
     missing_docs,
     unsafe_code,

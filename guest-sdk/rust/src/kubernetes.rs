@@ -190,10 +190,6 @@ impl Resource {
     }
 }
 
-/// The earlier name of [`Location`].
-#[deprecated(note = "use `Location`")]
-pub type At = Location;
-
 /// The location of an object: `"name"` if it is cluster-scoped, otherwise `("namespace", "name")`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Location {

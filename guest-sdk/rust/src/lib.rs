@@ -104,6 +104,8 @@
 //!   between calls, unless a global variable holds an allocation. Without this feature, a module uses Rust's default allocator.
 //! - `k8s-openapi`: adds `kubernetes::Resource::of`, which returns the resource for a type of `k8s-openapi`.
 
+// The macro that exports a module needs the bindings.
+#[doc(hidden)]
 pub mod bindings;
 
 mod module;
@@ -128,6 +130,7 @@ pub mod extension;
 pub mod http;
 pub mod kubernetes;
 pub mod metrics;
+pub mod operation;
 pub mod pods;
 pub mod reviews;
 pub mod secretstore;

@@ -111,7 +111,6 @@ impl<T> Request<T> {
             Err(error) if self.causes.is_empty() => return Err(error),
             Err(error) => json!({"warnings": self.warnings, "error": error.message}),
         };
-        // An earlier host refuses the field.
         if let Some(fields) = verdict.as_object_mut().filter(|_| !self.causes.is_empty()) {
             fields.insert("causes".to_owned(), json!(self.causes));
         }

@@ -119,7 +119,7 @@ fn admission<'a>(
 
 async fn admit(webhooks: &dyn Webhooks, call: &Call, mut write: Admission<'_>) -> Result<()> {
     webhooks
-        .admit_async(&mut write)
+        .admit(&mut write)
         .await
         .map_err(|error| match error {
             WebhookError::Denied(message) => {

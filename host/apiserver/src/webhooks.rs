@@ -17,25 +17,16 @@ pub trait Webhooks: Send + Sync {
     fn admits(&self, group: &str, kind: &str) -> bool;
 
     /// Works like [`admits`](Self::admits) for the writes of a subresource. The default is false.
-    #[doc(hidden)]
     fn admits_subresource(&self, _group: &str, _kind: &str, _subresource: &str) -> bool {
         false
     }
 
-    /// Works like [`admit`](Self::admit), which the default calls, but may wait, even for requests to this server.
-    #[doc(hidden)]
-    fn admit_async<'a>(
-        &'a self,
-        write: &'a mut Admission<'_>,
-    ) -> BoxFuture<'a, Result<(), WebhookError>> {
-        Box::pin(std::future::ready(self.admit(write)))
-    }
-
-    /// Changes or checks a write.
+    /// Changes or checks a write. It may wait, even for requests to this server.
     ///
     /// # Errors
     /// Fails if the server must refuse the write.
-    fn admit(&self, write: &mut Admission<'_>) -> Result<(), WebhookError>;
+    fn admit<'a>(&'a self, write: &'a mut Admission<'_>)
+    -> BoxFuture<'a, Result<(), WebhookError>>;
 
     /// Converts a custom resource to another `apiVersion`. Returns `None` if its kind has no conversion.
     ///

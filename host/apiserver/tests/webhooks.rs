@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use configurator_apiserver::{Admission, WebhookError, Webhooks};
+use futures::future::BoxFuture;
 use serde_json::{Value, json};
 
 use crate::support::Api;
@@ -14,17 +15,22 @@ impl Webhooks for Stamp {
         kind == "ConfigMap"
     }
 
-    fn admit(&self, write: &mut Admission<'_>) -> Result<(), WebhookError> {
-        let operation = write.operation();
-        if let Some(object) = write.object.as_deref_mut().filter(|_| write.is_mutating) {
-            object["data"]["stamp"] = json!(operation);
-            if object["metadata"]["generateName"] == "choose-"
-                && object["metadata"].get("name").is_none()
-            {
-                object["metadata"]["name"] = json!("chosen");
+    fn admit<'a>(
+        &'a self,
+        write: &'a mut Admission<'_>,
+    ) -> BoxFuture<'a, Result<(), WebhookError>> {
+        Box::pin(async move {
+            let operation = write.operation();
+            if let Some(object) = write.object.as_deref_mut().filter(|_| write.is_mutating) {
+                object["data"]["stamp"] = json!(operation);
+                if object["metadata"]["generateName"] == "choose-"
+                    && object["metadata"].get("name").is_none()
+                {
+                    object["metadata"]["name"] = json!("chosen");
+                }
             }
-        }
-        Ok(())
+            Ok(())
+        })
     }
 
     fn convert(&self, _: &Value, _: &str) -> Result<Option<Value>, String> {

@@ -11,7 +11,6 @@ use crate::owners::{Owner, Owners};
 /// The maximum number of shorter jobs that may overtake a waiting job.
 const MAX_OVERTAKES: u32 = 32;
 /// The number by which the started jobs of a queue may outnumber its turns, because some are [suspended](Turn::suspend_for).
-#[doc(hidden)]
 pub const MAX_SUSPENDED: u32 = 6;
 /// The number of suspended jobs at which a group starts no further job, so that other groups find room.
 const MAX_SUSPENDED_OF_GROUP: usize = 3;
@@ -194,21 +193,18 @@ impl Turn {
     }
 
     /// Returns the duration of the turn so far.
-    #[doc(hidden)]
     #[must_use]
     pub fn elapsed(&self) -> Duration {
         self.started_at.elapsed()
     }
 
     /// Ends the turn of an unfinished job, and waits for its next one. That is at once, unless another owner is due.
-    #[doc(hidden)]
     pub async fn renew(self) -> Self {
         let job = self.suspension();
         job.queue.wait(job.owner, None, Some(self)).await
     }
 
     /// Lets other owners run until `event` has happened, and then waits for the job's next turn.
-    #[doc(hidden)]
     pub async fn suspend_for<T>(self, event: impl Future<Output = T>) -> (Self, T) {
         let job = self.suspension();
         drop(self);

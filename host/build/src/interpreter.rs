@@ -33,7 +33,6 @@ impl Build {
     ///
     /// # Errors
     /// Fails if the language has no interpreter, or a tool is missing.
-    #[doc(hidden)]
     pub fn run_interpreter(
         &self,
         language: Language,

@@ -15,7 +15,6 @@ pub mod builtin;
 pub mod component;
 pub mod error;
 #[cfg(feature = "languages")]
-#[doc(hidden)]
 pub mod installation;
 pub mod language;
 #[cfg(feature = "languages")]
@@ -27,7 +26,6 @@ pub mod rust_toolchain;
 #[cfg(feature = "languages")]
 pub mod scaffold;
 #[cfg(feature = "languages")]
-#[doc(hidden)]
 pub mod sources;
 #[cfg(feature = "languages")]
 pub mod template;
@@ -35,7 +33,6 @@ pub mod template;
 #[cfg(feature = "languages")]
 mod c;
 #[cfg(feature = "languages")]
-mod compat;
 #[cfg(feature = "languages")]
 mod contract;
 mod getrandom;

@@ -132,7 +132,6 @@ impl Build {
             .canonicalize()
             .map_err(BuildError::file("find", &self.folder))?;
         let language = self.language.map_or_else(|| Language::of(&folder), Ok)?;
-        crate::compat::check_sdk(&folder, language)?;
         let work = cache.join(work_name(&folder));
         fs::create_dir_all(&work).map_err(BuildError::file("create", &work))?;
         let _lock = lock_work_folder(&work, progress)?;

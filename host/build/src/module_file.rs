@@ -13,7 +13,6 @@ impl Language {
     ///
     /// # Errors
     /// Fails if the manifest is unreadable, or has no valid name.
-    #[doc(hidden)]
     pub fn module_file(self, folder: &Path) -> Result<String, BuildError> {
         let path = folder.join(self.manifest());
         let text = configurator_files::read_text(&path).map_err(BuildError::file("read", &path))?;
@@ -52,7 +51,7 @@ mod tests {
         for language in Language::ALL {
             let parent = tempfile::tempdir().unwrap();
             let scaffold = Scaffold::within(parent.path(), language, "my-app");
-            scaffold.create().unwrap();
+            scaffold.create(None).unwrap();
             let file = language.module_file(&scaffold.folder).unwrap();
             assert_eq!(file, "my_app.wasm", "{language}");
         }

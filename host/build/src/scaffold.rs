@@ -12,7 +12,6 @@ use std::path::{Path, PathBuf};
 use rust_embed::Embed;
 use toml::{Table, Value};
 
-#[doc(hidden)]
 pub use self::kind::{CustomKind, InvalidKind};
 use self::placeholders::Placeholders;
 use crate::error::BuildError;
@@ -87,20 +86,11 @@ impl Scaffold {
     }
 
     /// Creates the module, and returns the sorted paths of its files, relative to the folder. Leaves a non-empty folder untouched. After a
-    /// failure, no files remain.
+    /// failure, no files remain. If the template defines a kind, `kind` replaces it.
     ///
     /// # Errors
     /// Fails if the name is invalid, the language lacks the template, the folder is not empty, or writing a file fails.
-    pub fn create(&self) -> Result<Vec<PathBuf>, BuildError> {
-        self.create_with(None)
-    }
-
-    /// Works like [`create`](Self::create). If the template defines a kind, `kind` replaces it.
-    ///
-    /// # Errors
-    /// Fails like [`create`](Self::create).
-    #[doc(hidden)]
-    pub fn create_with(&self, kind: Option<&CustomKind>) -> Result<Vec<PathBuf>, BuildError> {
+    pub fn create(&self, kind: Option<&CustomKind>) -> Result<Vec<PathBuf>, BuildError> {
         name::check(&self.name, self.language)?;
         match (self.template, self.language) {
             (Template::Operator, _) => self.check_operator()?,
@@ -389,7 +379,7 @@ mod tests {
             let folder = tempfile::tempdir().unwrap();
             let mut scaffold = Scaffold::within(folder.path(), language, "my-own");
             scaffold.template = template;
-            let files = scaffold.create().unwrap();
+            let files = scaffold.create(None).unwrap();
             assert_eq!(Language::of(&scaffold.folder).unwrap(), language);
             assert!(files.contains(&PathBuf::from("configurator.yaml")));
             for file in files.iter().filter(|file| !file.starts_with(SDK)) {
@@ -403,7 +393,7 @@ mod tests {
                     );
                 }
             }
-            let again = scaffold.create().unwrap_err().to_string();
+            let again = scaffold.create(None).unwrap_err().to_string();
             assert!(again.contains("is not empty"), "{again}");
         }
     }
@@ -414,7 +404,7 @@ mod tests {
             let folder = tempfile::tempdir().unwrap();
             let mut scaffold = Scaffold::within(folder.path(), language, name);
             (scaffold.template, scaffold.typescript) = (Template::Operator, typescript);
-            let files = scaffold.create().map_err(|error| error.to_string())?;
+            let files = scaffold.create(None).map_err(|error| error.to_string())?;
             assert!(files.contains(&PathBuf::from("crds/example.org_apps.yaml")));
             Ok::<_, String>(
                 fs::read_to_string(scaffold.folder.join(scaffold.language.manifest())).unwrap(),

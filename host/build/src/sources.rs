@@ -55,7 +55,6 @@ impl Build {
     ///
     /// # Errors
     /// Fails if the folder is not a module, a tool is missing, or the sources cannot be bundled.
-    #[doc(hidden)]
     pub fn sources(&self, progress: &mut dyn FnMut(Progress<'_>)) -> Result<Sources, BuildError> {
         let work = self.cache.join("sources");
         self.with_context(&work, false, progress, |language, context| match language {

@@ -27,7 +27,6 @@ impl Build {
     ///
     /// # Errors
     /// Fails if the manifest is malformed, or with [`BuildError::Failed`] if a type is wrong.
-    #[doc(hidden)]
     pub fn check_types(&self, progress: &mut dyn FnMut(Progress<'_>)) -> Result<(), BuildError> {
         let language = self.language.or_else(|| Language::of(&self.folder).ok());
         if language != Some(Language::JavaScript) {

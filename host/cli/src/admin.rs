@@ -12,8 +12,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use bytes::Bytes;
-use configurator_host::modules::MAX_MODULE_SIZE;
 use configurator_host::preview::{Preview, PreviewRequest, Previewer};
+use configurator_modules::MAX_MODULE_SIZE;
 use futures::{SinkExt as _, StreamExt as _};
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncWrite};

@@ -233,7 +233,7 @@ pub fn new(args: &NewArgs) -> anyhow::Result<ExitCode> {
         _ => Template::Operator,
     });
     let kind = is_custom.then(|| CustomKind::new(scaffold.template, group, kind, plural));
-    let files = scaffold.create_with(kind.transpose()?.as_ref())?;
+    let files = scaffold.create(kind.transpose()?.as_ref())?;
     schema::add_to_module(&scaffold.folder)?;
     for file in files.iter().filter(|file| !file.starts_with("sdk")) {
         outln!("{FAINT}+{FAINT:#} {}", scaffold.folder.join(file).display());

@@ -13,8 +13,8 @@ use anyhow::Context as _;
 use configurator_build::{BuiltModule, Language, builtin, installation};
 use configurator_guest::chart;
 use configurator_guest::source::{Interpreters, SourceLanguage};
-use configurator_host::modules::MAX_MODULE_SIZE;
-use configurator_host::workloads;
+use configurator_host::internal::workloads;
+use configurator_modules::MAX_MODULE_SIZE;
 
 use crate::build_steps::with_progress;
 use crate::settings::user_folder;

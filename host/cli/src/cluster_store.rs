@@ -1,9 +1,9 @@
 //! The namespace of the cluster store, and the check that the cluster lets a host use it.
 
 use anyhow::Context as _;
-use configurator_host::cluster::race::Race;
-use configurator_host::objects::{self, ObjectError};
-use configurator_host::permissions::{Permission, Permissions};
+use configurator_cluster::objects::{self, ObjectError};
+use configurator_cluster::race::Race;
+use configurator_host::internal::permissions::{Permission, Permissions};
 use k8s_openapi::api::authorization::v1::ResourceAttributes;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::PostParams;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use clap::Args;
-use configurator_host::cluster::{self, ConfigSource};
+use configurator_cluster::{self as cluster, ConfigSource};
 use http::{Request, Response, StatusCode, header};
 use kube::client::Body;
 use kube::{Client, Config};

@@ -4,9 +4,9 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand};
-use configurator_host::objects::{self, items, text};
-use configurator_host::resource::ClusterConfigurator;
-use configurator_host::webhooks::stanza;
+use configurator_cluster::objects::{self, items, text};
+use configurator_host::internal::webhooks::stanza;
+use configurator_resource::ClusterConfigurator;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::Client;
 use kube::api::{ApiResource, ListParams};
@@ -17,6 +17,7 @@ use crate::connection::{ConnectionArgs, NamespaceArgs};
 use crate::escape::Escaped;
 use crate::listing::{Listing, OutputArgs, Row};
 use crate::manifests::Manifest;
+use crate::serialized::Serialized;
 use crate::style::WAITING;
 
 /// Prepare and list the CRDs whose versions a ClusterConfigurator converts.
@@ -60,9 +61,7 @@ pub fn conversions(args: ConversionsArgs) -> Result<ExitCode> {
                     "  # For GitOps, use `configurator conversions placeholder --service NAMESPACE/NAME`."
                 );
             }
-            for line in configurator_yaml::to_string(&spec)?.lines() {
-                outln!("  {line}");
-            }
+            crate::output::data(&Serialized::yaml(&spec)?.indented());
         }
         Command::List { output, connection } => {
             NamespaceArgs::from(connection).run(async |client| list(client, output).await)?

@@ -8,11 +8,11 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, anyhow, ensure};
 use clap::Args;
 use configurator_build::rust_toolchain::{TARGET, Toolchain};
+use configurator_cluster::objects;
 use configurator_console::queries::hosts;
 use configurator_core::evidence::Doubt;
 use configurator_guest::source::SourceLanguage;
-use configurator_host::objects;
-use configurator_host::resource::{ClusterConfigurator, Configurator, key_of};
+use configurator_resource::{ClusterConfigurator, Configurator, key_of};
 use jiff::fmt::rfc2822::DateTimeParser;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::authorization::v1::ResourceAttributes;
@@ -368,7 +368,7 @@ async fn check_resources(client: &Client) -> Result<String> {
         Err(error) if objects::is_missing(&error) => Vec::new(),
         Err(error) => return Err(anyhow!(objects::describe_error(&error))),
     };
-    let definitions = configurator_host::resource::definitions();
+    let definitions = configurator_resource::definitions();
     let plurals = definitions
         .iter()
         .map(|crd| objects::text(crd, "/spec/names/plural"));
@@ -384,7 +384,7 @@ async fn check_resources(client: &Client) -> Result<String> {
 /// Fails if an installed definition differs from this program's. Skips those that are missing, or that the user may not read.
 async fn check_definitions(client: &Client) -> Result<String> {
     let mut different = Vec::new();
-    for definition in configurator_host::resource::each_definition() {
+    for definition in configurator_resource::each_definition() {
         let name = objects::text(&definition, "/metadata/name");
         let get = kube::core::Request::new(DEFINITIONS).get(name, &GetParams::default())?;
         if let Ok(live) = client.request(get).await

@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use configurator_apiserver::{ApiServer, ApiServerOptions};
 use configurator_background::work::Background;
-use configurator_host::clock::{Clock as _, SystemClock};
-use configurator_host::sinks::configstore::EmbeddedConfigStore;
-use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey};
+use configurator_sinks::configstore::EmbeddedConfigStore;
+use configurator_sinks::secretstore::{EmbeddedSecretStore, SealingKey};
 use configurator_store::{OpenError, Store, StoreOptions, format};
+use configurator_tasks::clock::{Clock as _, SystemClock};
 use kube::Client;
 
 use crate::settings::{Settings, user_folder};

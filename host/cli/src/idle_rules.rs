@@ -7,8 +7,8 @@ use configurator_core::capability::{
 };
 use configurator_core::glob;
 use configurator_core::request::{ExecRequest, KubernetesVerb};
-use configurator_host::declaration;
-use configurator_host::resource::{self, policy::ConfiguratorPolicy};
+use configurator_host::internal::declaration;
+use configurator_resource::{self as resource, policy::ConfiguratorPolicy};
 use kube::Client;
 
 use self::resources::Resource;

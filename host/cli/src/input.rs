@@ -4,7 +4,7 @@ use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use configurator_host::manifest_files;
+use configurator_host::internal::manifest_files;
 use configurator_yaml::list;
 use serde_json::Value;
 

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 
 use crate::embedded::write_private;
+use crate::serialized::Serialized;
 
 /// Prints the kubeconfig of the current or most recent host on this data folder, or writes it to a file.
 ///
@@ -22,7 +23,7 @@ pub fn write(data_dir: &Path, output: Option<&Path>) -> anyhow::Result<ExitCode>
         .with_context(|| format!("cannot read {}", file.display()))?;
     match output {
         Some(output) => write_private(output, &text)?,
-        None => crate::output::data(&text),
+        None => crate::output::data(&Serialized::verbatim(text)),
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -8,7 +8,6 @@ mod admin;
 mod build_steps;
 mod builtin_modules;
 mod cluster_store;
-mod compat;
 mod connection;
 mod consistency;
 mod embedded;
@@ -29,6 +28,7 @@ mod probes;
 mod progress;
 mod project;
 mod scenario_modules;
+mod serialized;
 mod servers;
 mod settings;
 mod signals;
@@ -129,7 +129,6 @@ enum Command {
     /// Pull a module from an OCI registry.
     Pull(registry::PullArgs),
     /// Fetch and list recorded runs, and turn them into tests.
-    #[command(alias = "record")]
     Recordings(recordings::RecordingsArgs),
     /// Replay the handler calls of recorded runs, with the recorded module or a different one.
     Replay(replay::ReplayArgs),

@@ -5,6 +5,7 @@ use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
 
 use crate::escape::Escaped;
+use crate::serialized::Serialized;
 use crate::table::table;
 
 /// The output format of a list.
@@ -64,18 +65,18 @@ impl<const N: usize> Listing<N> {
         Ok(())
     }
 
-    fn text(&self, format: Format) -> Result<String> {
+    fn text(&self, format: Format) -> Result<Serialized> {
         let list = || {
             let items = Vec::from_iter(self.rows.iter().map(|row| &row.item));
             json!({"apiVersion": "v1", "kind": "List", "items": items})
         };
         let line = |row: &Row<N>| format!("{}\n", Escaped(&row.name));
         Ok(match format {
-            Format::Table => self.table(N - self.wide_columns),
-            Format::Wide => self.table(N),
-            Format::Name => self.rows.iter().map(line).collect(),
-            Format::Json => serde_json::to_string_pretty(&list())? + "\n",
-            Format::Yaml => configurator_yaml::to_string(&list())?,
+            Format::Table => Serialized::verbatim(self.table(N - self.wide_columns)),
+            Format::Wide => Serialized::verbatim(self.table(N)),
+            Format::Name => Serialized::verbatim(String::from_iter(self.rows.iter().map(line))),
+            Format::Json => Serialized::json(&list())?,
+            Format::Yaml => Serialized::yaml(&list())?,
         })
     }
 
@@ -109,7 +110,7 @@ mod tests {
             rows: vec![row("shop/web", "Ready"), row("db", "a\n\u{1b}[2J")],
         };
         let texts = Format::value_variants().iter();
-        let texts = Vec::from_iter(texts.map(|format| listing.text(*format).unwrap()));
+        let texts = Serialized::join(texts.map(|format| listing.text(*format).unwrap()), "\n");
         expect![[r#"
             NAME      STATE
             shop/web  Ready
@@ -141,6 +142,6 @@ mod tests {
             - state: "a\n\e[2J"
             kind: List
         "#]]
-        .assert_eq(&texts.join("\n"));
+        .assert_eq(str::from_utf8(texts.as_ref()).unwrap());
     }
 }

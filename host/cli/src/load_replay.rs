@@ -11,10 +11,13 @@ use configurator_core::handler::{CallFault, CallLimits, HandlerOutput, Outcome};
 use configurator_core::request::{ExecuteStrategy, Inquiry, Operation, Request};
 use configurator_guest::log::no_log;
 use configurator_guest::report::CallReport;
-use configurator_host::recording::{Recording, module_path, recorded_form, result_as_json};
+use configurator_host::internal::recording::{
+    Recording, module_path, recorded_form, result_as_json,
+};
 use serde::Serialize;
 
 use crate::configurators::key_of;
+use crate::serialized::Serialized;
 use crate::table::table;
 use crate::{guest, progress, replay};
 
@@ -84,7 +87,7 @@ type Durations = HashMap<String, (f64, u32)>;
 pub fn load_replay(args: &LoadReplayArgs) -> anyhow::Result<ExitCode> {
     let comparison = compare(args)?;
     if let Some(file) = &args.json {
-        let text = serde_json::to_string_pretty(&comparison)?;
+        let text = Serialized::json(&comparison)?;
         configurator_files::write(file, text)
             .with_context(|| format!("cannot write {}", file.display()))?;
     }

@@ -7,18 +7,19 @@ use std::process::ExitCode;
 use std::thread;
 
 use anyhow::{Context as _, bail};
+use configurator_cluster::objects::{self, ObjectError};
 use configurator_core::desired::difference::difference;
-use configurator_host::declaration::FlowSet;
-use configurator_host::manifest_files;
-use configurator_host::objects::{self, ObjectError};
-use configurator_host::resource;
-use configurator_host::resource::flow;
+use configurator_host::internal::declaration::FlowSet;
+use configurator_host::internal::manifest_files;
+use configurator_resource as resource;
+use configurator_resource::flow;
 use configurator_schema::Schema;
 use kube::Client;
 use kube::api::{PatchParams, ValidationDirective};
 use serde_json::Value;
 
 use crate::input;
+use crate::serialized::Serialized;
 
 /// The field manager for objects that the program applies from files.
 const MANAGER: &str = "configurator-run";
@@ -135,10 +136,7 @@ fn read_paths(paths: &[PathBuf], named: &[PathBuf]) -> anyhow::Result<Vec<Manife
             .iter()
             .for_each(input::warn);
     }
-    let mut manifests = read_in_parallel(&files)?;
-    if let Some(file) = convert_old(&mut manifests)? {
-        crate::compat::files::warn(file);
-    }
+    let manifests = read_in_parallel(&files)?;
     if manifests.is_empty() && !paths.is_empty() {
         let names = Vec::from_iter(
             paths
@@ -280,8 +278,13 @@ async fn apply_crd(client: &Client, collection: &str, object: Value) -> anyhow::
     let get = kube::core::Request::new(collection).get(name, &kube::api::GetParams::default())?;
     // Ignore read errors. If the host lacks read permission, the apply below reports it.
     let live = client.request::<Value>(get).await.ok();
-    live.iter()
-        .try_for_each(crate::compat::files::check_definition)?;
+    anyhow::ensure!(
+        !live
+            .as_ref()
+            .is_some_and(configurator_migrate::has_old_scope),
+        "the API has the CustomResourceDefinitions of release 0.0.1, whose scope has changed. Do not delete them. \
+         Stop all hosts, and run `configurator migrate` with their settings"
+    );
     if live.as_ref().is_some_and(|live| is_current(&object, live)) {
         return Ok(());
     }
@@ -362,35 +365,13 @@ pub fn schema_of(definition: &Value) -> anyhow::Result<Schema> {
 
 /// Prints the host's CustomResourceDefinitions.
 pub fn print_crds() -> anyhow::Result<ExitCode> {
-    let texts = resource::definitions()
-        .iter()
-        .map(configurator_yaml::to_string)
-        .collect::<Result<Vec<String>, _>>()?;
-    crate::output::data(&texts.join("---\n"));
+    crate::output::data(&Serialized::yaml_stream(resource::definitions())?);
     Ok(ExitCode::SUCCESS)
-}
-
-/// Converts the resources of release 0.0.1, and returns the first file that had one.
-pub fn convert_old(manifests: &mut [Manifest]) -> anyhow::Result<Option<&Path>> {
-    let mut objects = Vec::from_iter(manifests.iter_mut().map(|manifest| manifest.object.take()));
-    let changed = configurator_host::compat::upgrade_manifests(&mut objects);
-    for (manifest, object) in manifests.iter_mut().zip(objects) {
-        manifest.object = object;
-    }
-    let manifests = &*manifests;
-    let file = |index: usize| manifests.get(index).map(|manifest| manifest.file.as_path());
-    match changed {
-        Ok(changed) => Ok(changed.first().copied().and_then(file)),
-        Err(error) => bail!(
-            "{}: {error}",
-            file(error.index).unwrap_or(Path::new("")).display()
-        ),
-    }
 }
 
 #[cfg(test)]
 mod tests {
-    use configurator_host::resource::definitions;
+    use configurator_resource::definitions;
     use serde_json::Value;
 
     #[test]

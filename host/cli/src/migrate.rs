@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
-use configurator_host::compat::migration::Migration;
-use configurator_host::recording::create_folder;
+use configurator_host::internal::recording::create_folder;
+use configurator_migrate::Migration;
 
 use crate::escape::Escaped;
 use crate::input::warn;

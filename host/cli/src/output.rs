@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use anstream::{AutoStream, ColorChoice};
 
 use crate::escape::EscapedLines;
+use crate::serialized::Serialized;
 use crate::style::{self, BAD};
 
 /// Prints exactly one line to standard output.
@@ -37,10 +38,12 @@ static IS_LOST: AtomicBool = AtomicBool::new(false);
 static IS_STDOUT_BROKEN: AtomicBool = AtomicBool::new(false);
 
 /// Prints a document for other programs, such as JSON. Only a terminal gets it escaped.
-pub fn data(text: &str) {
-    match io::stdout().is_terminal() {
-        true => Stream::Stdout.send(EscapedLines(text).to_string().as_bytes()),
-        false => Stream::Stdout.send(text.as_bytes()),
+pub fn data(document: &Serialized) {
+    if io::stdout().is_terminal() {
+        let text = String::from_utf8_lossy(document.as_ref());
+        Stream::Stdout.send(EscapedLines(&text).to_string().as_bytes());
+    } else {
+        Stream::Stdout.send(document.as_ref());
     }
 }
 

@@ -6,12 +6,12 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
+use configurator_cluster::objects::text;
 use configurator_core::request::group_of;
 use configurator_guest::chart::is_chart;
 use configurator_guest::digest::Digest;
-use configurator_host::modules::chart;
-use configurator_host::modules::oci::parse_reference;
-use configurator_host::objects::text;
+use configurator_modules::chart;
+use configurator_modules::oci::parse_reference;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use k8s_openapi::ByteString;
@@ -19,6 +19,7 @@ use serde_json::{Value, json};
 
 use crate::connection::ConnectionArgs;
 use crate::manifests::{self, Manifest};
+use crate::serialized::Serialized;
 use crate::{input, rbac, validate};
 
 /// The most that Kubernetes stores in a ConfigMap.
@@ -83,7 +84,7 @@ pub fn pack(args: &PackArgs) -> Result<ExitCode> {
     }
     let documents = all
         .iter()
-        .map(|manifest| configurator_yaml::to_string(&manifest.object));
+        .map(|manifest| Serialized::yaml(&manifest.object));
     let mut documents = documents.collect::<Result<Vec<_>, _>>()?;
     if args.all {
         // kubectl would install the roles, and then refuse the Configurator.
@@ -99,7 +100,7 @@ pub fn pack(args: &PackArgs) -> Result<ExitCode> {
             rbac::separate_roles(&all, account, args.no_finalizers, &args.connection)?,
         );
     }
-    out!("{}", documents.join("---\n"));
+    crate::output::data(&Serialized::join(documents, "---\n"));
     Ok(ExitCode::SUCCESS)
 }
 

@@ -11,14 +11,14 @@ use std::process::ExitCode;
 use anyhow::{Context as _, Result, bail};
 use clap::{Args, ValueEnum};
 use configurator_core::request::ObjectRef;
-use configurator_host::preview::{
-    DEFAULT_LIMIT, DEFAULT_TIMEOUT_SECONDS, Preview, PreviewRequest, Subject,
-};
+use configurator_host::internal::preview::{DEFAULT_LIMIT, DEFAULT_TIMEOUT_SECONDS};
+use configurator_host::preview::{Preview, PreviewRequest, Subject};
 use serde::Serialize;
 
 use crate::configurators::key_of;
 use crate::escape::Escaped;
 use crate::plan_text::PlanText;
+use crate::serialized::Serialized;
 use crate::settings::Settings;
 use crate::style::BAD;
 use crate::{admin, manifests};
@@ -223,7 +223,7 @@ impl CommonArgs {
             }
         }
         if self.output == Format::Json {
-            crate::output::data(&(serde_json::to_string_pretty(&previews)? + "\n"));
+            crate::output::data(&Serialized::json(&previews)?);
         } else {
             for (name, preview) in &previews {
                 outln!("# {}", Escaped(name));
@@ -259,7 +259,7 @@ impl CommonArgs {
 
     fn print(&self, preview: &Preview) -> Result<()> {
         match self.output {
-            Format::Json => crate::output::data(&(serde_json::to_string_pretty(preview)? + "\n")),
+            Format::Json => crate::output::data(&Serialized::json(preview)?),
             format => out!(
                 "{}",
                 PlanText {

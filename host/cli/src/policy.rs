@@ -4,8 +4,8 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use configurator_core::capability::Capabilities;
-use configurator_host::declaration;
-use configurator_host::modules::ModulePolicy;
+use configurator_host::internal::declaration;
+use configurator_modules::ModulePolicy;
 use serde_json::{Value, json};
 
 use crate::manifests;
@@ -25,11 +25,10 @@ pub struct Policy {
 /// # Errors
 /// Fails if the file is unreadable or has the wrong format.
 pub fn read(file: &Path) -> anyhow::Result<Policy> {
-    let bytes = configurator_host::manifest_files::load(file)
+    let bytes = configurator_host::internal::manifest_files::load(file)
         .with_context(|| format!("cannot read the policy {}", file.display()))?;
-    let mut value: Value =
+    let value: Value =
         configurator_yaml::from_slice(&bytes).map_err(|error| invalid(file, &error))?;
-    crate::compat::files::upgrade_policy(file, &mut value);
     parse(file, value)
 }
 
@@ -40,7 +39,7 @@ fn invalid(file: &Path, problem: &dyn std::fmt::Display) -> anyhow::Error {
     )
 }
 
-/// Parses the document of a policy file, in its current form.
+/// Parses the document of a policy file.
 pub(crate) fn parse(file: &Path, mut value: Value) -> anyhow::Result<Policy> {
     let modules = value
         .as_object_mut()

@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 
 use configurator_build::sources::Sources;
 use configurator_build::{Build, BuildError, Language, Tools};
+use configurator_cluster::objects::text;
 use configurator_guest::bytes::ModuleBytes;
 use configurator_guest::source::{Source, SourceLanguage};
-use configurator_host::modules::chart;
-use configurator_host::objects::text;
+use configurator_modules::chart;
 
 use crate::build_steps::{with_progress, work_folder};
 use crate::builtin_modules::find_interpreter;

@@ -11,11 +11,12 @@ use std::process::ExitCode;
 use anyhow::{Context as _, bail, ensure};
 use clap::{Args, ValueEnum};
 use configurator_background::work::Background;
+use configurator_cluster::objects;
 use configurator_core::configurator::Watch;
 use configurator_core::request::api_version;
 use configurator_core::service_account::ServiceAccount;
-use configurator_host::permissions::{self, Permissions, Scope, WatchedResource};
-use configurator_host::{declaration, objects};
+use configurator_host::internal::declaration;
+use configurator_host::internal::permissions::{self, Permissions, Scope, WatchedResource};
 use kube::Client;
 use kube::core::GroupVersionKind;
 use kube::discovery;
@@ -23,6 +24,7 @@ use kube::discovery;
 use crate::connection::ConnectionArgs;
 use crate::embedded;
 use crate::manifests::{self, Manifest};
+use crate::serialized::Serialized;
 use crate::settings::Settings;
 
 /// The default name of the host's ServiceAccount.
@@ -101,7 +103,7 @@ pub(crate) fn separate_roles(
     (namespace, account): (&str, Option<&str>),
     no_finalizers: bool,
     connection: &ConnectionArgs,
-) -> anyhow::Result<String> {
+) -> anyhow::Result<Serialized> {
     let args = RbacArgs {
         files: Vec::new(),
         name: HOST.to_owned(),
@@ -121,7 +123,7 @@ pub(crate) fn separate_roles(
     runtime.block_on(render(&args, manifests))
 }
 
-async fn render(args: &RbacArgs, manifests: &[Manifest]) -> anyhow::Result<String> {
+async fn render(args: &RbacArgs, manifests: &[Manifest]) -> anyhow::Result<Serialized> {
     let flows = manifests::flows(manifests)?;
     let configurators: Vec<Manifest> = manifests
         .iter()
@@ -175,10 +177,13 @@ async fn render(args: &RbacArgs, manifests: &[Manifest]) -> anyhow::Result<Strin
             Format::Values => all.values(owner.as_deref())?,
         });
     }
-    Ok(texts.join(match args.output {
-        Format::Manifests => "---\n",
-        Format::Values => "",
-    }))
+    Ok(Serialized::join(
+        texts,
+        match args.output {
+            Format::Manifests => "---\n",
+            Format::Values => "",
+        },
+    ))
 }
 
 fn reads_all_secrets(permissions: &Permissions) -> bool {

@@ -11,11 +11,11 @@ use configurator_build::metadata;
 use configurator_guest::bytes::ModuleBytes;
 use configurator_guest::chart::is_chart;
 use configurator_guest::digest::Digest;
-use configurator_host::modules::oci::{
+use configurator_modules::oci::{
     Artifact, ArtifactMetadata, CaCertificates, Login, Reference, Registry, RegistryError,
     RegistryOptions, Signer, SigningKey, is_signed, parse_reference,
 };
-use configurator_host::network::EgressPolicy;
+use configurator_network::EgressPolicy;
 use jiff::Timestamp;
 
 use crate::style::{FAINT, NAME};
@@ -78,7 +78,7 @@ pub fn push(args: &PushArgs) -> anyhow::Result<ExitCode> {
             module.display()
         );
     }
-    let bytes = configurator_files::read(module, configurator_host::modules::MAX_MODULE_SIZE)
+    let bytes = configurator_files::read(module, configurator_modules::MAX_MODULE_SIZE)
         .with_context(|| {
             let hint = match module.is_dir() {
                 true => "; to build a module from a folder, run `configurator build`",

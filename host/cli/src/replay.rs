@@ -10,10 +10,10 @@ use clap::Args;
 use configurator_core::count::counted;
 use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::recording::{
+use configurator_host::internal::recording::{
     Difference, MatchMode, RecordedCall, Recording, ReplayOutcome, module_path,
 };
-use configurator_host::resource::segment_of;
+use configurator_resource::segment_of;
 use similar::TextDiff;
 
 use crate::style::{BAD, FAINT, GOOD, WAITING};
@@ -116,17 +116,13 @@ fn replay_run(
     other: Option<&Arc<Module>>,
     mut recorded: impl FnMut(&str) -> Result<Arc<Module>, String>,
 ) -> Result<ReplayOutcome, String> {
-    let mut all = match other {
-        Some(module) => recording.replay(guest, module, MatchMode::Values),
-        None => recording.replay(guest, &recorded(&recording.module)?, MatchMode::Bytes),
+    let (main, match_mode) = match other {
+        Some(module) => (module.clone(), MatchMode::Values),
+        None => (recorded(&recording.module)?, MatchMode::Bytes),
     };
-    for digest in recording.step_modules() {
-        let replayed =
-            recording.replay_calls_of(Some(digest), guest, &recorded(digest)?, MatchMode::Bytes);
-        all.differences.extend(replayed.differences);
-        all.not_compared += replayed.not_compared;
-    }
-    Ok(all)
+    let steps = recording.step_modules().into_iter().map(recorded);
+    let steps = steps.collect::<Result<Vec<_>, _>>()?;
+    Ok(recording.replay(guest, &main, match_mode, &steps))
 }
 
 /// The running totals of a replay.

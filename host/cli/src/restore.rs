@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
-use configurator_host::restore::{Options, Outcome, carry_over};
+use configurator_host::internal::restore::{Options, Outcome, carry_over};
 
 use crate::escape::Escaped;
 use crate::progress;

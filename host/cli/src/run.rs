@@ -14,12 +14,12 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use configurator_apiserver::{Endpoint, ServeOptions};
+use configurator_cluster::{self as cluster, Cluster};
 use configurator_core::count::counted;
-use configurator_host::cluster::{self, Cluster};
 use configurator_host::host::DefaultPolicy;
-use configurator_host::modules::ModuleDirectory;
-use configurator_host::shards::strangers;
-use configurator_host::workloads;
+use configurator_host::internal::shards::strangers;
+use configurator_host::internal::workloads;
+use configurator_modules::ModuleDirectory;
 use tokio_util::sync::CancellationToken;
 
 pub use self::args::{RunArgs, WatchedManifest};

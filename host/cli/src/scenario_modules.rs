@@ -12,7 +12,7 @@ use configurator_build::BuildError;
 use configurator_guest::module::Module;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::workloads;
+use configurator_host::internal::workloads;
 use configurator_simulator::scenario::{ConfiguratorSource, Scenario};
 use tempfile::TempDir;
 

@@ -18,6 +18,7 @@ use serde_json::{Value, json};
 
 use crate::listing::{Listing, OutputArgs, Row};
 use crate::manifests;
+use crate::serialized::Serialized;
 use crate::settings::Settings;
 
 /// The folder of the schemas in a new module. It is hidden, so `dev` and `simulate` ignore it.
@@ -66,7 +67,7 @@ impl FileKind {
     }
 
     /// Returns the schema as indented JSON.
-    fn json(self) -> Result<String> {
+    fn json(self) -> Result<Serialized> {
         let mut schema = match self {
             Self::BareFlow => resource::bare_flow()?,
             Self::CustomResourceDefinition => definition_schema(),
@@ -80,7 +81,7 @@ impl FileKind {
         let dialect = Value::from("http://json-schema.org/draft-07/schema#");
         schema.insert("$schema".to_owned(), dialect);
         schema.insert("title".to_owned(), Value::from(self.name()));
-        Ok(serde_json::to_string_pretty(&schema)? + "\n")
+        Serialized::json(&schema)
     }
 
     /// Writes the schema into a folder, and creates the folder if it is missing.

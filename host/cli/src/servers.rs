@@ -4,8 +4,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use configurator_cluster::ConfigSource;
 use configurator_etcd::{EtcdConfigStore, EtcdOptions};
-use configurator_host::cluster::ConfigSource;
 use configurator_host::scope::HostScope;
 use configurator_host::shards::Sharding;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;

@@ -17,13 +17,13 @@ use configurator_core::backoff::DEFAULT_MAX_RETRY_AFTER;
 use configurator_core::handler::DEFAULT_MAX_STATUS_SIZE;
 use configurator_guest::code_size::CodeLimits;
 use configurator_guest::options::GuestOptions;
-use configurator_host::declaration::{format_bytes, parse_bytes};
-use configurator_host::host::{DEFAULT_PARTITION_GRACE, DEFAULT_STATE_RETENTION};
-use configurator_host::machine::pending::CommandLimits;
-use configurator_host::network::{
+use configurator_host::host::CommandLimits;
+use configurator_host::internal::declaration::{format_bytes, parse_bytes};
+use configurator_host::internal::host::{DEFAULT_PARTITION_GRACE, DEFAULT_STATE_RETENTION};
+use configurator_host::internal::recording::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS_SIZE};
+use configurator_network::{
     DEFAULT_IDLE_CONNECTIONS, DEFAULT_IDLE_TIMEOUT, DEFAULT_SERVERS, InternalHost, ProxiedHost,
 };
-use configurator_host::recording::{DEFAULT_RECORDING_AGE, DEFAULT_RECORDINGS_SIZE};
 use configurator_vault::VaultOptions;
 use figment::Figment;
 use figment::providers::{Format as _, Serialized};
@@ -339,7 +339,7 @@ impl Settings {
                 "the configuration file {} does not exist",
                 file.display()
             );
-            figment = figment.merge(crate::compat::settings::Renamed(Toml::file(file)));
+            figment = figment.merge(Toml::file(file));
         }
         let variables = std::env::vars_os().map(|(name, _)| name.to_string_lossy().into_owned());
         let unknown = names::unknown(variables)?;

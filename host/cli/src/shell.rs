@@ -8,11 +8,13 @@ use anyhow::{Context as _, Result};
 use clap::Command;
 use clap_complete::Shell;
 
+use crate::serialized::Serialized;
+
 /// Prints the completion script for a shell.
 pub fn completion(mut command: Command, shell: Shell) -> ExitCode {
     let (name, mut script) = (command.get_name().to_owned(), Vec::new());
     clap_complete::generate(shell, &mut command, name, &mut script);
-    crate::output::data(&String::from_utf8_lossy(&script));
+    crate::output::data(&Serialized::verbatim(String::from_utf8_lossy(&script)));
     ExitCode::SUCCESS
 }
 

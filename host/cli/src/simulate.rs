@@ -72,7 +72,6 @@ struct ScenarioResult {
     elapsed: Duration,
     verdict: Verdict,
     explored: Option<ExplorationReport>,
-    lacks_recovery: bool,
 }
 
 /// Runs the scenarios and prints the failures. A scenario that cannot be read or run counts as failed and does not stop the others.
@@ -145,7 +144,6 @@ pub fn simulate(args: &SimulateArgs) -> anyhow::Result<ExitCode> {
         results.push(scenario_result);
     }
     print_merged_rules(&results);
-    warn_without_recovery(&results);
     if let Some(file) = &args.junit {
         write_junit(file, &results)?;
     }
@@ -170,19 +168,6 @@ fn print_merged_rules(results: &[ScenarioResult]) {
         missing.into_iter().for_each(|rules| all.extend(rules));
         outln!("in all scenarios together:");
         all.to_string().lines().for_each(|line| outln!("  {line}"));
-    }
-}
-
-/// Prints one warning that names the scenarios without `recovery: true`.
-fn warn_without_recovery(results: &[ScenarioResult]) {
-    let lacking = results.iter().filter(|result| result.lacks_recovery);
-    let names = Vec::from_iter(lacking.map(|result| result.name.as_str()));
-    if !names.is_empty() {
-        crate::input::warn(format_args!(
-            "without `recovery: true`, the host handles failures differently than on a cluster; set it in these scenarios, and run again \
-             with --update: {}",
-            names.join(", ")
-        ));
     }
 }
 
@@ -266,7 +251,6 @@ impl ScenarioRunner {
             elapsed: Duration::ZERO,
             verdict: Verdict::default(),
             explored: None,
-            lacks_recovery: false,
         };
         if let Err(error) = self.evaluate(file, mode, exploration, &mut result) {
             result.verdict.failures.push(error.to_string());
@@ -284,8 +268,6 @@ impl ScenarioRunner {
     ) -> anyhow::Result<()> {
         let mut scenario = Scenario::read(file)?;
         scenario.warnings().iter().for_each(crate::input::warn);
-        crate::compat::files::warn_if_old(&scenario);
-        result.lacks_recovery = !scenario.recovery && !scenario.has_short_form();
         crate::source_code::warn_about_folding(&match &scenario.configurator {
             ConfiguratorSource::File(file) => scenario.resolve_path(file),
             ConfiguratorSource::Manifest(_) => file.to_owned(),

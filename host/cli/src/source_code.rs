@@ -6,12 +6,10 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use configurator_guest::bytes::ModuleBytes;
-use configurator_host::manifest_files;
-use configurator_host::modules::source_code::{
-    encode, encode_declared, file_name, text_in_manifest,
-};
-use configurator_host::modules::{MAX_MODULE_SIZE, chart};
-use configurator_host::resource::{Configurator, LanguageSpec, SourceSpec};
+use configurator_host::internal::manifest_files;
+use configurator_modules::source_code::{encode, encode_declared, file_name, text_in_manifest};
+use configurator_modules::{MAX_MODULE_SIZE, chart};
+use configurator_resource::{Configurator, LanguageSpec, SourceSpec};
 use serde_json::{Value, json};
 
 use crate::manifests::{self, Manifest};

@@ -4,8 +4,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use configurator_host::host::HostBuilder;
-use configurator_host::sinks::configstore::{ConfigStore, KubernetesRecordStore};
-use configurator_host::sinks::secretstore::{KubernetesSecretStore, SecretStore};
+use configurator_sinks::configstore::{ConfigStore, KubernetesRecordStore};
+use configurator_sinks::secretstore::{KubernetesSecretStore, SecretStore};
 use configurator_vault::{VaultOptions, VaultSecretStore};
 use kube::Client;
 

@@ -1,7 +1,6 @@
 //! Logs and traces.
 
 mod environment;
-mod moved_targets;
 mod repeats;
 
 use std::fmt;
@@ -60,7 +59,7 @@ pub fn check(settings: &Settings) -> anyhow::Result<()> {
 
 fn log_filter(settings: &Settings) -> anyhow::Result<EnvFilter> {
     let filter = settings.log_filter();
-    let parsed = EnvFilter::try_new(moved_targets::extend(filter)).with_context(|| {
+    let parsed = EnvFilter::try_new(filter).with_context(|| {
         format!("{filter:?} is not a valid log filter; try info,configurator=debug")
     })?;
     // The WebSocket library logs its frames, which hold the input and the output of commands.
@@ -125,7 +124,7 @@ impl<'a> FormatFields<'a> for OneLine {
 
 /// Creates an exporter that sends spans in batches from its own thread, using OTLP over HTTP. The exporter drops spans that it cannot send.
 fn exporter(endpoint: &Endpoint) -> anyhow::Result<SdkTracerProvider> {
-    configurator_host::network::ensure_crypto_provider();
+    configurator_network::ensure_crypto_provider();
     let exporter = opentelemetry_otlp::SpanExporter::builder()
         .with_http()
         .with_endpoint(&endpoint.url)

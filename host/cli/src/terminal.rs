@@ -110,7 +110,7 @@ impl RunObserver for Terminal {
             .unwrap_or_else(PoisonError::into_inner)
             .remove(run.id());
         // The runs of thousands of simulated Pods would hide the runs of the user's Configurators. Failures still reach the log and Events.
-        if configurator_host::workloads::is_controller(&run.configurator().key) {
+        if configurator_host::internal::workloads::is_controller(&run.configurator().key) {
             return;
         }
         let (phases, elapsed) = match progress {
@@ -178,7 +178,7 @@ impl RunObserver for Terminal {
 
     fn on_notice(&self, configurator: &ObjectRef, notice: &Notice) {
         use crate::style::{BAD, FAINT, GOOD, NAME, WAITING};
-        if configurator_host::workloads::is_controller(configurator)
+        if configurator_host::internal::workloads::is_controller(configurator)
             && !matches!(notice, Notice::Refused { .. })
         {
             return;

@@ -12,7 +12,7 @@ use crate::style::WAITING;
 pub fn writable(name: &str) -> Option<PathBuf> {
     static WARNING: Once = Once::new();
     let folder = user_folder("XDG_CACHE_HOME", ".cache")?.join(name);
-    let created = configurator_host::recording::create_folder(&folder);
+    let created = configurator_host::internal::recording::create_folder(&folder);
     let Err(error) = created.and_then(|()| Ok(access(&folder, Access::WRITE_OK)?)) else {
         return Some(folder);
     };

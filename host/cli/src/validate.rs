@@ -11,23 +11,24 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Args;
+use configurator_cluster::objects::text;
 use configurator_core::count::counted;
 use configurator_guest::load::LoadError;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::configurator::reconciler::{
+use configurator_host::internal::configurator::reconciler::{
     check_memory, check_module, check_webhook_handlers,
 };
-use configurator_host::declaration::{self, FlowSet};
-use configurator_host::modules::{ModuleDirectory, ModulePolicies, ModuleSource as _};
-use configurator_host::objects::text;
-use configurator_host::testplane::TestKind;
+use configurator_host::internal::declaration::{self, FlowSet};
+use configurator_host::internal::testplane::TestKind;
+use configurator_modules::{ModuleDirectory, ModulePolicies, ModuleSource as _};
 
 use self::api::ScratchApi;
 pub use self::rules::check;
 use self::rules::{Rules, schema_errors};
 use crate::escape::Escaped;
 use crate::manifests::{self, Manifest};
+use crate::serialized::Serialized;
 use crate::settings::ByteSize;
 use crate::source_code::Text;
 use crate::style::{BAD, FAINT, GOOD};
@@ -98,8 +99,9 @@ fn print_expansions(files: &[PathBuf]) -> anyhow::Result<ExitCode> {
     manifests.retain(Manifest::is_configurator);
     anyhow::ensure!(!manifests.is_empty(), "these files contain no Configurator");
     for Manifest { mut object, .. } in manifests {
-        configurator_host::resource::short_form::expand(&mut object).map_err(anyhow::Error::msg)?;
-        out!("---\n{}", configurator_yaml::to_string(&object)?);
+        configurator_resource::short_form::expand(&mut object).map_err(anyhow::Error::msg)?;
+        let document = [Serialized::verbatim("---\n"), Serialized::yaml(&object)?];
+        crate::output::data(&Serialized::join(document, ""));
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -206,7 +208,7 @@ fn warn_about_ledgers(manifests: &[Manifest]) {
             ));
         }
         if !spec.watch.is_shared_kind()
-            && spec.deletion.by == configurator_host::resource::DeletionBySpec::Ledger
+            && spec.deletion.by == configurator_resource::DeletionBySpec::Ledger
             && spec.sets.is_none()
             && !spec.deletion.phases.is_empty()
             && spec.ledger_warnings().next().is_none()

@@ -4,7 +4,7 @@ use std::net::TcpListener;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use configurator_host::objects::{items, text};
+use configurator_cluster::objects::{items, text};
 use configurator_host::webhooks::{WebhookOptions, Webhooks};
 use http::uri::Authority;
 use kube::Client;

@@ -40,7 +40,6 @@ pub type ResponseBody = UnsyncBoxBody<Bytes, kube::Error>;
 pub(crate) struct OwnRequest;
 
 /// The extension that marks a request whose sender reads the response as it arrives, under its own timeout.
-#[doc(hidden)]
 #[derive(Clone)]
 pub struct Unbuffered;
 

@@ -56,7 +56,6 @@ struct StatusBodyCause {
 
 impl StatusBody {
     /// Returns the fields of a custom object that the server has refused because they were null.
-    #[doc(hidden)]
     #[must_use]
     pub fn refused_nulls(&self) -> Vec<String> {
         let causes = self.details.iter().flat_map(|details| &details.causes);
@@ -106,7 +105,6 @@ impl StatusBody {
     }
 
     /// Returns whether the error is about the object with this resource and name.
-    #[doc(hidden)]
     pub fn is_about(&self, resource: &str, name: &str) -> bool {
         let details = self.details.as_ref();
         details.is_some_and(|details| details.kind == resource && details.name == name)
@@ -260,7 +258,6 @@ pub fn classify_error(subject: &str, error: &kube::Error) -> Fault {
 }
 
 /// Returns whether a request certainly had no effect, because the client had no connection or no credential.
-#[doc(hidden)]
 pub fn precedes_sending(error: &kube::Error) -> bool {
     let kube::Error::Service(cause) = error else {
         return matches!(error, kube::Error::Auth(_));
@@ -304,7 +301,6 @@ pub fn is_uid_mismatch(status: &kube::core::Status) -> bool {
 }
 
 /// Returns whether a ResourceQuota has refused a request. Only the server's message distinguishes that from a missing permission.
-#[doc(hidden)]
 #[must_use]
 pub fn exceeds_quota(fault: &Fault) -> bool {
     let reason = fault.message.split_once(" is forbidden: ");

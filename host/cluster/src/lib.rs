@@ -10,10 +10,8 @@
 pub mod faults;
 pub mod identification;
 pub mod impersonation;
-#[doc(hidden)]
 pub mod mended_apply;
 pub mod objects;
-#[doc(hidden)]
 pub mod race;
 pub mod reserved_secrets;
 
@@ -49,12 +47,10 @@ use tower::{BoxError, ServiceBuilder, ServiceExt as _};
 use tracing::Instrument as _;
 
 pub use self::connections::ResponseBody;
-#[doc(hidden)]
 pub use self::connections::Unbuffered;
 pub use self::error::AccessError;
 use self::renewal::Sessions;
 pub use self::retries::with_retries;
-#[doc(hidden)]
 pub use self::retries::with_seeded_retries;
 pub use self::source::ConfigSource;
 pub use self::streamed_lists::{streaming_watcher, with_consistent_lists};

@@ -230,7 +230,6 @@ pub async fn apply_status(
 }
 
 /// Returns the patch that applies `body`. Use it for every apply, because the server reads that body as YAML.
-#[doc(hidden)]
 pub const fn apply_patch<T: Serialize>(body: T) -> Patch<YamlSafe<T>> {
     Patch::Apply(YamlSafe(body))
 }

@@ -125,7 +125,7 @@ impl Sessions {
     }
 
     /// Asks for a renewal. The returned channel closes when the task has handled the demand.
-    pub fn demand(&self, session: &Arc<Session>, cause: Cause) -> oneshot::Receiver<()> {
+    pub(crate) fn demand(&self, session: &Arc<Session>, cause: Cause) -> oneshot::Receiver<()> {
         let (done, handled) = oneshot::channel();
         let _ = self.demands.try_send(Demand {
             session: session.clone(),

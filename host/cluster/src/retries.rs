@@ -29,7 +29,6 @@ pub fn with_retries(client: &Client) -> Client {
 }
 
 /// Works like [`with_retries`]. `seed` determines the jitter, which kube's own policy would draw at random.
-#[doc(hidden)]
 #[must_use]
 pub fn with_seeded_retries(client: &Client, seed: u64) -> Client {
     let (namespace, client) = (client.default_namespace().to_owned(), client.clone());

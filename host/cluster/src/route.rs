@@ -69,7 +69,7 @@ impl Route {
     }
 
     /// Returns a connector that prefers HTTP/2, and one for HTTP/1.1 only.
-    pub fn connectors(&self) -> Result<(Connector, Connector), AccessError> {
+    pub(crate) fn connectors(&self) -> Result<(Connector, Connector), AccessError> {
         let tls = self.tls()?;
         Ok((
             self.connector(tls.clone(), true)?,

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
+use configurator_cluster::objects;
 use configurator_core::companion::companion_namespace;
 use configurator_core::fault::FaultKind;
 use configurator_core::machine::phase::PhaseKind;
 use configurator_core::machine::state::State;
 use configurator_core::request::ObjectRef;
-use configurator_host::objects;
-use configurator_host::resource::command::{Command, CommandPhase};
-use configurator_host::resource::{Configurator, kind_of};
+use configurator_resource::command::{Command, CommandPhase};
+use configurator_resource::{Configurator, kind_of};
 use k8s_openapi::api::authorization::v1::ResourceAttributes;
 use kube::api::ApiResource;
 use serde_json::json;

@@ -2,7 +2,7 @@
 
 use configurator_core::fault::FaultKind;
 use configurator_core::time::Timestamp;
-use configurator_host::resource::Cause as Reported;
+use configurator_resource::Cause as Reported;
 
 /// One observation that needs a person.
 #[derive(Clone)]
@@ -60,13 +60,10 @@ impl Cause {
         }
     }
 
-    /// Classifies a failed or delayed object in a status without causes, from an earlier host or under an earlier CRD.
-    pub(crate) fn of_fault(kind: &str, message: &str) -> Self {
-        let by_kind = FaultKind::from_name(kind).and_then(Self::of_kind);
-        match (by_kind, Self::of_message(message)) {
-            (Some(Self::Permission), Some(Self::Quota)) => Self::Quota,
-            (by_kind, by_message) => by_kind.or(by_message).unwrap_or(Self::Request),
-        }
+    /// Classifies a failed or delayed object in a status without causes.
+    pub(crate) fn of_fault(kind: &str) -> Self {
+        let cause = FaultKind::from_name(kind).and_then(Self::of_kind);
+        cause.unwrap_or(Self::Request)
     }
 
     const fn of_kind(kind: FaultKind) -> Option<Self> {
@@ -90,7 +87,7 @@ impl Cause {
     }
 
     /// Classifies the reason of a condition.
-    pub(crate) fn of_condition(reason: &str, message: &str) -> Option<Self> {
+    pub(crate) fn of_condition(reason: &str) -> Option<Self> {
         match reason {
             "Refused"
             | "ServiceAccountForbidden"
@@ -107,33 +104,8 @@ impl Cause {
             "StateKeyLost" | "StateKeyReplaced" => Some(Self::StateKey),
             "ObjectsRestored" => Some(Self::Restored),
             "SourceUnavailable" => Some(Self::Server),
-            // Earlier hosts report no more precise reason.
-            "SinkUnavailable" if message.contains("store sink") => Some(Self::Store),
-            "SinkUnavailable" => Some(Self::Server),
-            "WatchFailed" => Self::of_message(message),
             _ => FaultKind::from_name(reason).and_then(Self::of_kind),
         }
-    }
-
-    /// Classifies a message of an earlier host.
-    pub(crate) fn of_message(message: &str) -> Option<Self> {
-        // A handler's own text may contain any of the later phrases.
-        const PHRASES: [(&str, Cause); 10] = [
-            ("the handler returned an error", Cause::Handler),
-            ("the handler trapped", Cause::Handler),
-            ("the handler exceeded", Cause::Handler),
-            ("the handler's stack", Cause::Handler),
-            ("the output is invalid", Cause::Handler),
-            ("exceeded quota", Cause::Quota),
-            ("failed quota", Cause::Quota),
-            ("no rule that allows", Cause::Permission),
-            ("is forbidden: User", Cause::Permission),
-            ("storeUnavailable", Cause::Store),
-        ];
-        PHRASES
-            .into_iter()
-            .find(|(phrase, _)| message.contains(*phrase))
-            .map(|(_, cause)| cause)
     }
 
     /// Returns whether something has failed, as opposed to waiting.
@@ -248,49 +220,5 @@ impl Cause {
             }
             Self::Approval => "Review the steps on the object's page, then approve or cancel.",
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::time::Duration;
-
-    use configurator_core::handler::{CallFault, HandlerError};
-
-    use super::*;
-
-    #[test]
-    fn a_failed_call_counts_as_a_failed_handler_whatever_its_text() {
-        let message = || "exceeded quota; no rule that allows it".to_owned();
-        for fault in [
-            CallFault::Handler(HandlerError {
-                message: message(),
-                fatal: true,
-                retry_after: None,
-                code: None,
-            }),
-            CallFault::Trap { message: message() },
-            CallFault::Deadline {
-                deadline: Duration::ZERO,
-                message: message(),
-            },
-            CallFault::Memory {
-                limit: 0,
-                message: message(),
-            },
-            CallFault::Stack { message: message() },
-            CallFault::InvalidOutput { message: message() },
-        ] {
-            assert_eq!(
-                Cause::of_fault("RetryExceedLimit", &fault.to_string()),
-                Cause::Handler,
-                "{fault}"
-            );
-        }
-        assert_eq!(
-            Cause::of_fault("ResourcePermission", &message()),
-            Cause::Quota
-        );
-        assert_eq!(Cause::of_fault("OfANewerHost", "unknown"), Cause::Request);
     }
 }

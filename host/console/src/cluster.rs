@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
+use configurator_cluster::objects;
 use configurator_core::evidence::{Evidence, Server};
-use configurator_host::objects;
 use futures::future::BoxFuture;
 use k8s_openapi::api::authorization::v1::ResourceAttributes;
 use kube::Client;

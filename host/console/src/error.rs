@@ -1,7 +1,7 @@
 //! The error of a page, a query or an action.
 
 use axum::http::StatusCode;
-use configurator_host::objects;
+use configurator_cluster::objects;
 
 /// A failure, with a message for the user.
 #[derive(Debug, thiserror::Error)]

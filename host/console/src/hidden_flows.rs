@@ -1,8 +1,8 @@
 //! Reads a machine that uses flows which the user cannot see. A tenant may use a ClusterFlow without the permission to list it.
 
 use configurator_core::configurator::Configurator;
-use configurator_host::declaration::{self, DeclarationError, FlowSet};
-use configurator_host::resource::{self, flow};
+use configurator_host::internal::declaration::{self, DeclarationError, FlowSet};
+use configurator_resource::{self as resource, flow};
 use serde_json::{Value, json};
 
 /// Checks a Configurator, with a placeholder for each missing flow. The stored state still has the steps that have started.

@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::objects;
 use configurator_core::request::ObjectRef;
-use configurator_host::resource::key_of;
-use configurator_host::{list_and_watch, objects};
+use configurator_host::internal::list_and_watch;
+use configurator_resource::key_of;
 use futures::StreamExt as _;
 use kube::api::{ApiResource, DynamicObject};
 use kube::runtime::watcher::Event;

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use configurator_host::objects;
-use configurator_host::resource::{ConfiguratorStatus, MissingPermission};
+use configurator_cluster::objects;
+use configurator_resource::ConfiguratorStatus;
 use serde_json::{Value, json};
 
 const RBAC: &str = "rbac.authorization.k8s.io";
@@ -37,17 +37,8 @@ pub(crate) fn capability(message: &str) -> Option<Grant> {
 
 /// Returns the roles that grant the missing permissions of a status.
 pub(crate) fn roles(configurator: &str, status: &ConfiguratorStatus) -> Vec<Grant> {
-    let mut missing = status.missing_permissions.clone();
-    if missing.is_empty() {
-        missing.extend(
-            status
-                .conditions
-                .iter()
-                .flat_map(|condition| of_message(&condition.message)),
-        );
-    }
     let mut groups = BTreeMap::<(&str, &str), Rules<'_>>::new();
-    for item in &missing {
+    for item in &status.missing_permissions {
         let resource = match item.subresource.as_str() {
             "" => item.resource.clone(),
             subresource => format!("{}/{subresource}", item.resource),
@@ -65,52 +56,6 @@ pub(crate) fn roles(configurator: &str, status: &ConfiguratorStatus) -> Vec<Gran
         .iter()
         .map(|((account, namespace), rules)| role(configurator, account, namespace, rules))
         .collect()
-}
-
-/// Reads the permissions from the message of a condition. Earlier hosts and CRDs have no field for them.
-fn of_message(message: &str) -> impl Iterator<Item = MissingPermission> {
-    refused(message)
-        .into_iter()
-        .flatten()
-        .filter_map(|(permission, account)| {
-            let (permission, namespace) =
-                permission.rsplit_once(" in ").unwrap_or((permission, ""));
-            let mut words = permission.splitn(3, ' ');
-            let (verb, target) = (words.next()?, words.next()?);
-            let (target, subresource) = target.split_once('/').unwrap_or((target, ""));
-            let (resource, group) = target.split_once('.').unwrap_or((target, ""));
-            Some(MissingPermission {
-                service_account: account.into(),
-                verb: verb.into(),
-                group: group.into(),
-                resource: resource.into(),
-                subresource: subresource.into(),
-                namespace: namespace.into(),
-                name: words.next().unwrap_or_default().into(),
-            })
-        })
-}
-
-/// Returns each refused permission with its ServiceAccount, which is empty for the host.
-fn refused(message: &str) -> Option<Vec<(&str, &str)>> {
-    if let Some(rest) = message.strip_prefix("the ServiceAccount ") {
-        let (account, rest) = rest.split_once(" may not ")?;
-        return Some(vec![(rest.split_once(": ")?.0, account)]);
-    }
-    let (_, list) = message
-        .strip_prefix("the cluster refuses ")?
-        .split_once(": ")?;
-    let items = list.split_once("; ")?.0.split(", ");
-    // The list may end with "3 more".
-    let items = items.filter(|item| !item.starts_with(char::is_numeric));
-    Some(
-        items
-            .map(|item| {
-                item.rsplit_once(" for the ServiceAccount ")
-                    .unwrap_or((item, ""))
-            })
-            .collect(),
-    )
 }
 
 fn role(configurator: &str, account: &str, namespace: &str, rules: &Rules<'_>) -> Grant {
@@ -162,14 +107,14 @@ fn role(configurator: &str, account: &str, namespace: &str, rules: &Rules<'_>) -
 mod tests {
     use configurator_core::service_account::ServiceAccount;
     use configurator_core::time::Timestamp;
-    use configurator_host::configurator::status::{ObservedState, status_of};
-    use configurator_host::permissions::Permission;
-    use configurator_host::tenancy::permissions::{NeededPermission, PermissionVerdict};
+    use configurator_host::internal::configurator::status::{ObservedState, status_of};
+    use configurator_host::internal::permissions::Permission;
+    use configurator_host::internal::permissions::{NeededPermission, PermissionVerdict};
 
     use super::*;
 
     #[test]
-    fn the_field_and_the_message_of_a_review_become_the_same_roles() {
+    fn the_missing_permissions_of_a_review_become_roles() {
         let permission = Permission {
             namespace: "shop".into(),
             group: "example.com".into(),
@@ -197,13 +142,8 @@ mod tests {
             }),
             ..ObservedState::default()
         };
-        let mut status = status_of(&state, &[], &[], Timestamp::default());
-        let earlier = ConfiguratorStatus {
-            conditions: std::mem::take(&mut status.conditions),
-            ..ConfiguratorStatus::default()
-        };
+        let status = status_of(&state, &[], &[], Timestamp::default());
         let grants = roles("web", &status);
-        assert_eq!(grants, roles("web", &earlier));
         let parsed = Vec::<Vec<Value>>::from_iter(
             grants
                 .iter()

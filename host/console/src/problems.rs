@@ -8,8 +8,8 @@ use configurator_core::evidence::Doubt;
 use configurator_core::machine::state::State;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
-use configurator_host::resource::Configurator;
-use configurator_host::resource::object_set::ObjectSet;
+use configurator_resource::Configurator;
+use configurator_resource::object_set::ObjectSet;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 
 use crate::cause::{Cause, Finding};
@@ -144,7 +144,7 @@ impl Problems {
             let finding = Finding {
                 cause: cause
                     .as_ref()
-                    .map_or_else(|| Cause::of_fault(kind, message), Cause::of),
+                    .map_or_else(|| Cause::of_fault(kind), Cause::of),
                 message: message.clone(),
                 since: time.parse().ok(),
             };
@@ -175,9 +175,8 @@ impl Problems {
         let since = ready.and_then(|condition| condition.last_transition_time.parse().ok());
         let cause = match status.cause.as_ref().map(Cause::of) {
             // The state says more than these causes.
-            Some(Cause::MemberFailed | Cause::Request) => cause,
+            None | Some(Cause::MemberFailed | Cause::Request) => cause,
             Some(reported) => reported,
-            None => Cause::of_message(&status.waiting_for).unwrap_or(cause),
         };
         let subject = Subject {
             configurator: configurator_of(set),
@@ -251,7 +250,7 @@ fn finding_of_condition(condition: &Condition, all: &[Condition]) -> Option<Find
         _ => return None,
     };
     Some(Finding {
-        cause: Cause::of_condition(&condition.reason, &condition.message).unwrap_or(fallback),
+        cause: Cause::of_condition(&condition.reason).unwrap_or(fallback),
         message: condition.message.clone(),
         since: Some(Timestamp::from_millis(
             condition.last_transition_time.0.as_millisecond(),
@@ -281,7 +280,7 @@ pub(crate) fn findings_of_machine(state: &State) -> Vec<Finding> {
         } else if let Some(error) = node.error() {
             let cause = match node.leaf.is_unknown {
                 true => Cause::UnknownOutcome,
-                false => Cause::of(&configurator_host::cause_of_step(&error)),
+                false => Cause::of(&configurator_host::internal::cause_of_step(&error)),
             };
             findings.push(Finding {
                 cause,

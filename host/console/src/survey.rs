@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use configurator_core::evidence::Doubt;
 use configurator_core::request::ObjectRef;
-use configurator_host::resource::Configurator;
+use configurator_resource::Configurator;
 use futures::future::join_all;
 
 use crate::cause::Cause;

@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
+use configurator_cluster::objects;
 use configurator_core::companion::companion_namespace;
 use configurator_core::configurator::{MachineMode, StateLocation};
 use configurator_core::glob;
 use configurator_core::machine::state::State;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
-use configurator_host::machine::{config_map_name, read_unverified};
-use configurator_host::objects;
-use configurator_host::resource::{Configurator, key_of};
+use configurator_host::internal::machine::{config_map_name, read_unverified};
+use configurator_resource::{Configurator, key_of};
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::api::{ApiResource, DynamicObject};

@@ -16,8 +16,6 @@ pub struct RetryPolicy {
     pub max_delay: Duration,
     /// The longest `Retry-After` from a server that the host honors. It comes from the host's settings, not from the Configurator.
     pub max_retry_after: Duration,
-    /// True if the host recovers by itself after the attempts of a run are over: it resyncs early, continues deletions and keeps requeues.
-    pub recovers: bool,
     /// The longest wait for the early resync of an object that has failed. Zero disables early resyncs.
     pub max_resync_delay: Duration,
 }
@@ -29,7 +27,6 @@ impl Default for RetryPolicy {
             initial_delay: Duration::from_secs(1),
             max_delay: Duration::from_secs(60),
             max_retry_after: DEFAULT_MAX_RETRY_AFTER,
-            recovers: false,
             max_resync_delay: Duration::from_mins(5),
         }
     }

@@ -1,6 +1,5 @@
 //! Decisions about canaries. A canary is a new module that handles a fraction of the objects before it handles all of them.
 
-#[doc(hidden)]
 pub mod health;
 
 use std::sync::Arc;
@@ -63,7 +62,6 @@ pub(crate) fn position(uid: &str) -> (u64, u64) {
 }
 
 /// The objects that a canary handles: a fraction, and those that the hosts have added to it.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Cohort {
     /// The fraction.

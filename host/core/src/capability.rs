@@ -6,7 +6,6 @@ mod exec;
 mod login;
 mod missing;
 pub mod protected;
-#[doc(hidden)]
 pub mod scope;
 
 use std::sync::Arc;
@@ -246,7 +245,7 @@ impl Capabilities {
     ///
     /// # Errors
     /// Fails like [`check_watch`](Self::check_watch).
-    pub fn check_wait(&self, key: &ObjectKey) -> Result<(), Fault> {
+    pub(crate) fn check_wait(&self, key: &ObjectKey) -> Result<(), Fault> {
         let allowed = self.kubernetes.iter().any(|rule| {
             rule.watch && rule.covers(&key.group, &key.plural, None, &key.namespace, &key.name)
         });

@@ -119,7 +119,6 @@ pub struct Watch {
 
 impl Watch {
     /// Returns whether the watched objects are Namespaces.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_of_namespaces(&self) -> bool {
         self.group.is_empty() && self.kind == "Namespace"
@@ -216,7 +215,6 @@ pub struct SetTeardown {
     /// True if the members remain and only lose the [marks](crate::desired::marks) of their sets. Otherwise the host deletes them.
     pub keeps_members: bool,
     /// True if a later Configurator with the same name continues with the members that remain.
-    #[doc(hidden)]
     pub awaits_successor: bool,
 }
 
@@ -263,7 +261,6 @@ pub enum StateLocation {
 
 impl Configurator {
     /// Returns whether the Configurator has a chain or a machine. Otherwise it has only webhooks.
-    #[doc(hidden)]
     #[must_use]
     pub const fn has_runs(&self) -> bool {
         !self.phases.is_empty() || self.machine.is_some()
@@ -286,7 +283,6 @@ impl Configurator {
     }
 
     /// Returns whether Namespaces own the sets. Their deletion starts as if they had the finalizer, but they never get it.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_namespace_sets(&self) -> bool {
         self.sets.is_some() && self.watch.is_of_namespaces()

@@ -2,30 +2,21 @@
 //!
 //! The owner is the object whose run returns the set. A member is a Kubernetes object, a config store key or a secret.
 
-#[doc(hidden)]
 pub mod admission;
-#[doc(hidden)]
 pub mod adoption;
 pub mod check;
 pub mod difference;
 mod field_paths;
-#[doc(hidden)]
 pub mod hand_edits;
-#[doc(hidden)]
 pub mod helm_marks;
 pub mod history;
-#[doc(hidden)]
 pub mod last_word;
 pub mod managed_fields;
 pub mod marks;
 mod normalize;
-#[doc(hidden)]
 pub mod owner_ties;
-#[doc(hidden)]
 pub mod ownership;
-#[doc(hidden)]
 pub mod released;
-#[doc(hidden)]
 pub mod replacement;
 pub mod store_mark;
 pub mod writes;

@@ -1,7 +1,6 @@
 //! JSON documents as text.
 
 mod readable;
-#[doc(hidden)]
 pub mod yaml_safe;
 
 use std::fmt;
@@ -56,7 +55,6 @@ impl Document {
     ///
     /// # Errors
     /// Fails if the text is not exactly one JSON value, or is nested too deeply.
-    #[doc(hidden)]
     pub fn parse_opaque(text: impl Into<Arc<str>>) -> Result<Self, DocumentError> {
         let text = text.into();
         check_depth(&text)?;
@@ -89,7 +87,6 @@ impl Document {
     ///
     /// # Errors
     /// Fails if it is nested too deeply.
-    #[doc(hidden)]
     pub fn from_raw(raw: &RawValue) -> Result<Self, DocumentError> {
         Self::of_written(raw.get().into())
     }

@@ -18,7 +18,7 @@ use crate::result::HttpResponse;
 use crate::time::Timestamp;
 
 /// The header with which a handler marks a request as safe to repeat (`true`) or as a write (`false`). It never reaches the server.
-pub const REPEATABLE: &str = "configurator-repeatable";
+pub(crate) const REPEATABLE: &str = "configurator-repeatable";
 /// The text that stands for a credential in a response.
 pub const REDACTED: &str = "[redacted]";
 

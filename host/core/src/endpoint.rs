@@ -11,7 +11,6 @@ use std::sync::Arc;
 
 use percent_encoding::percent_decode_str;
 
-#[doc(hidden)]
 pub use self::consent::SecretFacts;
 pub use self::from_object::{Choice, FieldPath, ObjectFields};
 pub use self::rate_limit::RateLimit;

@@ -73,7 +73,7 @@ fn whole_namespace(key: &ObjectRef) -> String {
 pub enum Role {
     /// The Lease of a host without shards, which runs every Configurator.
     Unsharded,
-    /// The Lease of a host in a group, with the number of shards. Earlier releases do not publish the number.
+    /// The Lease of a host in a group, with the number of shards if the Lease states it.
     Host(Option<u16>),
     /// The Lease of this shard.
     Shard(u16),
@@ -280,8 +280,8 @@ mod tests {
             ("hand-over", "a", vec![host, first, (Shard(1), "", 1)], None),
             ("stuck hand-over", "a", vec![host, first, (Shard(1), "", 16)], Some(UnheldShards(1, 2))),
             ("being resized", "a b", vec![old, first, (Host(Some(4)), "b", 1)], None),
-            ("old release, resized", "a", vec![old, first, (Shard(1), "", 99)], None),
-            ("old release, one killed", "a", vec![old, first, (Shard(1), "b", 16)], Some(UnheldShards(1, 2))),
+            ("no number, resized", "a", vec![old, first, (Shard(1), "", 99)], None),
+            ("no number, one killed", "a", vec![old, first, (Shard(1), "b", 16)], Some(UnheldShards(1, 2))),
             ("other installation", "a", vec![(Shard(0), "a", 16), (Shard(0), "z", 1)], Some(OnlyOtherHosts)),
             ("other installation killed", "a", vec![first, (Shard(1), "z", 16)], None),
             ("shards turned off", "a", vec![(Shard(0), "a", 99), (Unsharded, "b", 1)], None),

@@ -1,8 +1,9 @@
 //! Classified failures.
 
-use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
 
 use crate::request::SinkName;
 
@@ -126,7 +127,7 @@ impl FaultKind {
 
     /// Returns whether the request itself is wrong, as opposed to the state of the server.
     #[must_use]
-    pub const fn is_request_error(self) -> bool {
+    pub(crate) const fn is_request_error(self) -> bool {
         match self {
             Self::ResourceGeneric
             | Self::ResourceMutation
@@ -228,7 +229,6 @@ impl Fault {
     }
 
     /// Describes the fault for a person. It starts with the kind only if that says what happened.
-    #[doc(hidden)]
     #[must_use]
     pub fn describe(&self) -> String {
         match self.kind {

@@ -78,7 +78,6 @@ pub fn of_released(configurator: &ObjectRef) -> String {
 }
 
 /// Returns the name of the Configurator's finalizer.
-#[doc(hidden)]
 #[must_use]
 pub fn finalizer_of(configurator: &ObjectRef) -> String {
     let ObjectRef { namespace, name } = configurator;

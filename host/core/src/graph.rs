@@ -5,14 +5,12 @@
 //! deleted, and needs no graph. Both functions are pure. The host executes the actions, observes the result and calls the function again.
 //! Every action is idempotent, so a host can stop between any two actions without losing anything.
 
-#[doc(hidden)]
 pub mod containers;
 mod contradiction;
 pub mod deletion;
 pub mod entry;
 mod explain;
 pub mod health;
-#[doc(hidden)]
 pub mod labels;
 pub mod member;
 pub mod members;
@@ -20,13 +18,10 @@ pub mod object;
 pub mod observation;
 pub mod order;
 pub mod plan;
-#[doc(hidden)]
 pub mod pod_cause;
-#[doc(hidden)]
 pub mod pods;
 mod positions;
 pub mod removal;
-#[doc(hidden)]
 pub mod standing;
 
 #[cfg(test)]
@@ -230,7 +225,6 @@ impl Graph {
     }
 
     /// Returns whether a plan prunes before the entries are ready.
-    #[doc(hidden)]
     #[must_use]
     pub const fn prunes_early(&self) -> bool {
         self.prunes_early

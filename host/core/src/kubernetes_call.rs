@@ -12,13 +12,11 @@ mod patch;
 mod path;
 mod read_options;
 
-#[doc(hidden)]
-pub use log::LogOptions;
-pub use path::path_segment;
-
 use std::fmt;
 use std::sync::Arc;
 
+pub use log::LogOptions;
+pub use path::path_segment;
 use serde_json::{Value, json};
 
 use crate::request::{
@@ -132,7 +130,6 @@ impl KubernetesCall {
 
     /// Returns the options of a request for a log, or `None` for any other request.
     #[must_use]
-    #[doc(hidden)]
     pub fn log(&self) -> Option<&LogOptions> {
         self.log.as_ref()
     }
@@ -176,7 +173,6 @@ impl KubernetesCall {
     }
 
     /// Returns the path and query of a log, for this container.
-    #[doc(hidden)]
     #[must_use]
     pub fn container_url(&self, container: &str) -> String {
         let mut url = self.url.clone();

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 /// The size up to which the store takes every chart, in bytes.
-pub const MAX_EXEMPT_CHART: u64 = 4 << 20;
+pub(crate) const MAX_EXEMPT_CHART: u64 = 4 << 20;
 /// The combined size of the other modules of one namespace, or of all ClusterConfigurators, in bytes.
 pub const MAX_PER_NAMESPACE: u64 = 16 << 20;
 /// The combined size of all those modules, in bytes.

@@ -17,6 +17,7 @@
 use std::collections::BTreeMap;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+use view::View;
 
 use crate::document::Document;
 use crate::fault::{Fault, FaultKind};
@@ -24,8 +25,6 @@ use crate::request::{
     ConfigAppConf, ConfigBasic, ConfigOperation, ConfigResource, ConfigTwoLayers, ConfigType,
     ConfigVerb,
 };
-
-use view::View;
 
 mod view;
 
@@ -35,7 +34,7 @@ pub const MAX_OPERATIONS: usize = 100;
 /// holders of a shard), this fits etcd's default limit of 128 operations.
 pub const MAX_READS: usize = 124;
 /// The maximum total bytes of keys and values that one transaction writes. This fits etcd's default limit of 1.5 MiB.
-pub const MAX_TRANSACTION: usize = 5 << 18;
+pub(crate) const MAX_TRANSACTION: usize = 5 << 18;
 /// The longest key, in bytes after encoding.
 pub const MAX_KEY: usize = 1024;
 /// The longest value, in bytes.

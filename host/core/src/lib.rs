@@ -19,7 +19,6 @@ mod text;
 mod text_or_bytes;
 pub mod time;
 pub mod trigger;
-#[doc(hidden)]
 pub mod unreported;
 
 pub mod authorization;
@@ -32,29 +31,22 @@ pub mod configurator;
 pub mod content;
 pub mod desired;
 pub mod digest;
-#[doc(hidden)]
 pub mod effect;
 pub mod endpoint;
-#[doc(hidden)]
 pub mod evidence;
 pub mod field_manager;
-#[doc(hidden)]
 pub mod first_readiness;
 pub mod glob;
 pub mod graph;
 pub mod kubernetes_call;
-#[doc(hidden)]
 pub mod last_good;
 pub mod layers;
-#[doc(hidden)]
 pub mod lifecycle;
 pub mod loop_guard;
 pub mod machine;
-#[doc(hidden)]
 pub mod managed_versions;
 pub mod metric;
 pub mod module;
-#[doc(hidden)]
 pub mod nulls;
 pub mod output;
 pub mod parking;
@@ -63,18 +55,13 @@ pub mod pipeline;
 pub mod plan;
 pub mod projection;
 pub mod queue;
-#[doc(hidden)]
 pub mod records;
-#[doc(hidden)]
 pub mod restore;
 pub mod retry;
 pub mod ring;
-#[doc(hidden)]
 pub mod rollout;
 pub mod rounds;
 pub mod run;
 pub mod service_account;
-#[doc(hidden)]
 pub mod spelling;
-#[doc(hidden)]
 pub mod webhook_reads;

@@ -12,7 +12,6 @@ mod trace;
 
 use std::time::Duration;
 
-#[doc(hidden)]
 pub use self::{detector::LoopDetector, finding::Finding, lineage::Lineage, trace::TracedWrite};
 use crate::backoff::doubled;
 use crate::handler::WatchEvent;
@@ -20,9 +19,9 @@ use crate::time::Timestamp;
 
 /// The number of consecutive echoes that the guard allows before throttling starts. An echo is a change that follows the previous run's
 /// writes.
-pub const ALLOWED_ECHOES: u32 = 5;
+pub(crate) const ALLOWED_ECHOES: u32 = 5;
 /// The time after a write within which a change counts as its echo. If twice the current delay is longer, that time applies instead.
-pub const ECHO_WINDOW: Duration = Duration::from_secs(10);
+pub(crate) const ECHO_WINDOW: Duration = Duration::from_secs(10);
 /// The maximum delay between two runs.
 pub const MAX_DELAY: Duration = Duration::from_secs(300);
 
@@ -32,7 +31,6 @@ const REACTION_TIME: Duration = Duration::from_secs(2);
 const CALM: Duration = Duration::from_secs(30);
 
 /// The detector's verdict on the runs of an object.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Repeats {
     pub(crate) count: u32,
@@ -90,7 +88,7 @@ impl LoopGuard {
 
     /// Records that the object is due to run because of `event`. Returns how long it must wait. Also returns `Some(true)` if
     /// throttling has just started, and `Some(false)` if it has just ended.
-    pub fn on_due(
+    pub(crate) fn on_due(
         &mut self,
         event: Option<WatchEvent>,
         now: Timestamp,

@@ -8,7 +8,6 @@ use serde_json::Value;
 use crate::request::{ExtensionRequest, ObjectRef, Operation, Request};
 
 /// The name of the reserved extension.
-#[doc(hidden)]
 pub const EXTENSION: &str = "configurator.dev/metrics";
 const MAX_NAME: usize = 64;
 const MAX_LABELS: usize = 8;
@@ -27,7 +26,6 @@ pub struct Sample {
     pub update: Update,
     /// The rule that the sample breaks. The host drops such a sample, which keeps only its name. The text quotes nothing, because
     /// any part of a sample may be a secret.
-    #[doc(hidden)]
     pub violation: Option<String>,
     pub(crate) of: Option<ObjectRef>,
 }
@@ -54,7 +52,6 @@ struct Body {
 }
 
 /// Moves the samples among the requests of an output to `samples`, of which at most `limit` count. No sample fails the output.
-#[doc(hidden)]
 pub fn extract(requests: &mut Vec<Request>, samples: &mut Vec<Sample>, limit: usize) {
     requests.retain(|request| {
         let Some(report) = report_of(request) else {
@@ -81,7 +78,7 @@ pub fn extract(requests: &mut Vec<Request>, samples: &mut Vec<Sample>, limit: us
     });
 }
 
-#[doc(hidden)]
+/// Returns the operation of a request that reports a metric.
 #[must_use]
 pub fn report_of(request: &Request) -> Option<&ExtensionRequest> {
     match &request.operation {
@@ -167,7 +164,6 @@ fn parse(report: &ExtensionRequest, of: Option<ObjectRef>) -> Result<Sample, Str
 }
 
 /// Returns the name of a counter without the suffix that the host appends.
-#[doc(hidden)]
 #[must_use]
 pub fn counter_name(name: &str) -> &str {
     name.strip_suffix("_total").unwrap_or(name)

@@ -31,28 +31,24 @@ impl RunModule {
     }
 
     /// Gives the runs of this module other parameters than those of their Configurator.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_parameters(self, parameters: Option<Document>) -> Self {
         Self { parameters, ..self }
     }
 
     /// Sets how messages for this module's author spell options.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_spelling(self, spelling: Spelling) -> Self {
         Self { spelling, ..self }
     }
 
     /// Returns how messages for this module's author spell options.
-    #[doc(hidden)]
     #[must_use]
     pub const fn spelling(&self) -> Spelling {
         self.spelling
     }
 
     /// Returns the module's own parameters, if it has any.
-    #[doc(hidden)]
     #[must_use]
     pub const fn parameters(&self) -> Option<&Document> {
         self.parameters.as_ref()

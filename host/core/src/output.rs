@@ -21,7 +21,7 @@ use crate::text::quoted;
 pub const MAX_NAME: usize = 256;
 
 /// The maximum length of the name, verb and target of an extension request, in bytes.
-pub const MAX_EXTENSION_TEXT: usize = 1024;
+pub(crate) const MAX_EXTENSION_TEXT: usize = 1024;
 
 /// The targets of a run's applies so far, each with the phase that sent the apply. A subresource has its own field owners on the server, so
 /// it counts separately from its object.
@@ -361,7 +361,7 @@ pub(crate) fn apply_target(request: &KubernetesRequest) -> (ObjectKey, Option<St
 }
 
 /// Returns the server-side applies of a plan.
-pub fn apply_requests(plan: &Plan) -> impl Iterator<Item = (&Request, &KubernetesRequest)> {
+pub(crate) fn apply_requests(plan: &Plan) -> impl Iterator<Item = (&Request, &KubernetesRequest)> {
     plan.steps.iter().filter_map(|step| apply_of(&step.request))
 }
 

@@ -16,9 +16,9 @@ use crate::time::Timestamp;
 /// The probe period. It is the time between probes of an unavailable server, and the window in which the host compares refusals.
 pub const PROBE_INTERVAL: Duration = Duration::from_secs(3);
 /// The number of objects that a server must refuse with the same status within one probe period to count as unavailable.
-pub const REFUSED_OBJECTS: usize = 3;
+pub(crate) const REFUSED_OBJECTS: usize = 3;
 /// The minimum number of namespaces that the refused objects must span.
-pub const REFUSED_NAMESPACES: usize = 2;
+pub(crate) const REFUSED_NAMESPACES: usize = 2;
 /// The maximum number of refusals that the host compares for one server.
 const MAX_REFUSALS: usize = 64;
 /// The maximum number of tracked servers. For any further server, each object waits independently.

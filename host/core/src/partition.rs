@@ -3,7 +3,6 @@
 //! The Configurators of a namespace share a partition. All ClusterConfigurators share a separate partition. The keys and names in a request
 //! are relative to the partition. A ClusterConfigurator can send a request to the partition of a namespace if a capability rule allows it.
 
-#[doc(hidden)]
 pub mod succession;
 
 use std::borrow::Cow;

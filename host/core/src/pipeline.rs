@@ -14,11 +14,11 @@ use crate::document::Document;
 pub const MAX_STEPS: usize = 64;
 
 /// The maximum number of times that one step may return `reads`.
-pub const MAX_READ_ROUNDS: u32 = 16;
+pub(crate) const MAX_READ_ROUNDS: u32 = 16;
 
 /// The shortest delay of a requeue (another run of an unchanged object) in a chain of phases. It keeps a pipeline from running in a hot
 /// loop.
-pub const MIN_REQUEUE: Duration = Duration::from_secs(1);
+pub(crate) const MIN_REQUEUE: Duration = Duration::from_secs(1);
 
 /// The handler of a phase or a [leaf](crate::machine), or the pipeline that takes its place.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+pub use self::readiness::readiness_read_of;
 use crate::authorization::{AuthorizationError, AuthorizedOperation, Caller, authorize};
 use crate::backoff::RetryPolicy;
 use crate::capability::Capabilities;
@@ -14,14 +15,11 @@ use crate::endpoint::Endpoint;
 use crate::fault::{Fault, FaultKind, Reaction};
 use crate::field_manager;
 use crate::graph::order::{Node, Order, OrderError};
-
 use crate::parking::Server;
 use crate::request::{ExecuteStrategy, ObjectRef, OnError, Operation, Request, Requests, SinkName};
 use crate::result::{RequestResult, ResultEntry};
 use crate::text::quoted;
 use crate::time::Timestamp;
-
-pub use self::readiness::readiness_read_of;
 
 pub mod attempt;
 mod dispatch;
@@ -466,7 +464,7 @@ impl Failure {
     /// Returns whether the cause may end without a change to the object or the module. That is not so for a fatal error or an invalid
     /// output. A request with an unknown outcome must not be repeated at all.
     #[must_use]
-    pub fn may_pass(&self) -> bool {
+    pub(crate) fn may_pass(&self) -> bool {
         match self.fault.kind {
             FaultKind::OutcomeUnknown => false,
             FaultKind::RetryExceedLimit => true,
@@ -634,7 +632,11 @@ fn entries(
 
 /// Records the successful mutating requests in `successes`, so that a resend skips them. Also records each failed command that may
 /// have run.
-pub fn record_successes(plan: &Plan, results: &[RequestResult], successes: &mut EarlierSuccesses) {
+pub(crate) fn record_successes(
+    plan: &Plan,
+    results: &[RequestResult],
+    successes: &mut EarlierSuccesses,
+) {
     for (step, result) in plan.steps.iter().zip(results) {
         let success = match &step.action {
             // Use the original result, because a later read of the object may have failed.

@@ -74,7 +74,6 @@ impl Projection {
 
     /// Returns the object's value at each configured path. A wildcard gives a map from names or indexes to values. Unlike the result of
     /// [`apply`](Self::apply), this one does not show whether the parents of an absent value exist.
-    #[doc(hidden)]
     #[must_use]
     pub fn select(&self, object: &Value) -> Vec<Option<Value>> {
         self.configured().map(|path| select(path, object)).collect()

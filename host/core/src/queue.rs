@@ -9,6 +9,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use batches::{Lane, OpenBatch};
+pub use canary::CanaryObjects;
+pub use canary::CohortObject;
+pub use cause::RunCause;
+pub use counts::{Counts, DelayedObject};
+use object_state::{LiveObject, ObjectState, Work};
+pub use objects::ObjectObservation;
+use rate_limiter::RateLimiter;
+use timers::{Timer, TimerKey};
+use wait_queues::{Running, WaitQueues};
+
 use crate::canary::Cohort;
 use crate::configurator::Configurator;
 use crate::handler::WatchEvent;
@@ -18,19 +29,6 @@ use crate::request::{ObjectRef, SinkName};
 use crate::retry::Attempts;
 use crate::run::{Chain, RunMember};
 use crate::time::Timestamp;
-
-pub use canary::CanaryObjects;
-#[doc(hidden)]
-pub use canary::CohortObject;
-pub use cause::RunCause;
-pub use counts::{Counts, DelayedObject};
-pub use objects::ObjectObservation;
-
-use batches::{Lane, OpenBatch};
-use object_state::{LiveObject, ObjectState, Work};
-use rate_limiter::RateLimiter;
-use timers::{Timer, TimerKey};
-use wait_queues::{Running, WaitQueues};
 
 mod batches;
 mod canary;
@@ -61,12 +59,12 @@ pub const OWN_WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 /// The minimum time between the starts of two runs of an object. It applies only if a change to a set member triggers the second run.
 pub const MIN_MEMBER_RUN_INTERVAL: Duration = Duration::from_secs(1);
 /// The period over which the queue spreads waiting runs when their sink recovers.
-pub const RELEASE_SPREAD: Duration = Duration::from_secs(1);
+pub(crate) const RELEASE_SPREAD: Duration = Duration::from_secs(1);
 /// The threshold for suspects, which are objects that may delay others. An object is a suspect if it had two runs within this time, or one
 /// run that held its slot for this long.
 pub const SUSPECT_THRESHOLD: Duration = Duration::from_secs(3);
 /// The time for which half of the slots stay reserved for runs without suspects, counted from the last start of such a run.
-pub const RESERVATION_PERIOD: Duration = Duration::from_secs(10);
+pub(crate) const RESERVATION_PERIOD: Duration = Duration::from_secs(10);
 
 /// The identifier of a run in progress.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -312,7 +310,6 @@ impl<R> Queue<R> {
     }
 
     /// Works like [`lend`](Self::lend) for a run that waits for an outside server. Many more runs may do that.
-    #[doc(hidden)]
     pub fn lend_while_waiting(&mut self, ticket: Ticket, now: Timestamp) -> Vec<Action<R>> {
         self.running.lend_within(
             ticket,

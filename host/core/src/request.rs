@@ -6,20 +6,18 @@
 use std::fmt;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
-
-use crate::document::Document;
-
 pub use config::{
     ConfigAppConf, ConfigBasic, ConfigOperation, ConfigRequest, ConfigResource, ConfigTwoLayers,
     ConfigType, ConfigVerb,
 };
 pub use exec::ExecRequest;
-#[doc(hidden)]
 pub use inquiry::Inquiry;
 pub use kubernetes::{
     KubernetesRequest, KubernetesVerb, PatchType, Precondition, PropagationPolicy,
 };
+use serde::{Deserialize, Serialize};
+
+use crate::document::Document;
 
 mod config;
 mod exec;
@@ -92,7 +90,6 @@ impl ObjectRef {
     }
 
     /// Parses `NAMESPACE/NAME` or `NAME`, as a reference displays itself. Checks neither part.
-    #[doc(hidden)]
     #[must_use]
     pub fn parse(text: &str) -> Self {
         let (namespace, name) = text.split_once('/').unwrap_or(("", text));

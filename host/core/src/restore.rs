@@ -185,7 +185,6 @@ impl fmt::Display for Mark {
 }
 
 /// Returns the uid that an annotation names, even if the annotation was copied from another object.
-#[doc(hidden)]
 #[must_use]
 pub fn marked_uid(text: &str) -> Option<&str> {
     Some(text.split_once(',')?.0)

@@ -125,7 +125,6 @@ mod tests {
     use crate::fixtures::failure;
 
     const POLICY: RetryPolicy = RetryPolicy {
-        recovers: false,
         max_resync_delay: Duration::ZERO,
         max_attempts: 3,
         initial_delay: Duration::from_secs(1),

@@ -9,7 +9,6 @@
 //! in this process.
 
 mod assignment;
-#[doc(hidden)]
 pub mod census;
 mod lease;
 
@@ -294,7 +293,6 @@ impl Ring {
     }
 
     /// Ends the hold on a shard whose fence another host has replaced. The ring claims the shard again when its work has stopped.
-    #[doc(hidden)]
     pub fn on_fenced_out(&mut self, shard: u16) {
         if let Some(held) = self.held.get_mut(&shard) {
             held.is_void = true;
@@ -307,7 +305,6 @@ impl Ring {
     }
 
     /// Sets the limits that the other hosts cause.
-    #[doc(hidden)]
     pub fn restrict(&mut self, restriction: Restriction) {
         self.restriction = restriction;
     }

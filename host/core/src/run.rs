@@ -9,6 +9,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+pub use failure::host_failure;
+pub use origin::{RunOrigin, RunTrigger};
+pub use outcome::{DepartedMember, Finish, Pause, RunEnd, RunOutcome, SetOutcome};
+pub use set::SetRequest;
+pub use unready::{MAX_POLL_INTERVAL, UnreadyPlan};
+
 use self::identity::{jitter, run_id};
 use self::leaf::LeafRun;
 use self::pipeline::PipelineRun;
@@ -21,7 +27,6 @@ use crate::document::Document;
 use crate::handler::{
     CallFault, Event, HandlerInput, HandlerOutput, Outcome, StatusUpdate, Wake, WatchEvent,
 };
-
 use crate::machine::action::Role;
 use crate::machine::event::LeafOutput;
 use crate::metric::{self, Sample};
@@ -35,24 +40,15 @@ use crate::result::{RequestResult, ResultEntry};
 use crate::retry::Attempts;
 use crate::time::Timestamp;
 
-pub use failure::host_failure;
-#[doc(hidden)]
-pub use origin::{RunOrigin, RunTrigger};
-pub use outcome::{DepartedMember, Finish, Pause, RunEnd, RunOutcome, SetOutcome};
-pub use set::SetRequest;
-pub use unready::{MAX_POLL_INTERVAL, UnreadyPlan};
-
 mod authorization;
 mod cleanup_wait;
 mod endpoints;
 mod failure;
 mod identity;
 mod input;
-#[doc(hidden)]
 pub mod inquiry;
 mod leaf;
 mod links;
-#[doc(hidden)]
 pub mod member_reads;
 mod names;
 mod origin;
@@ -331,7 +327,6 @@ impl Run {
     }
 
     /// Returns whether another phase follows the current one.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_phases_left(&self) -> bool {
         self.position + 1 < self.phases().len()

@@ -30,7 +30,6 @@ impl Trigger {
 
     /// Returns the trigger that `run` would have had before the host added its finalizer to the object.
     #[must_use]
-    #[doc(hidden)]
     pub fn before_finalizer(run: &Run, member: &RunMember, module: &[u8]) -> Self {
         Self::with_content(run, member, member.content.before_finalizer(), module)
     }

@@ -15,7 +15,7 @@ pub fn status(object: &Value) -> Option<&Value> {
 
 /// Returns whether the `observedGeneration` of an object is still the default.
 #[must_use]
-pub fn has_default(object: &Value) -> bool {
+pub(crate) fn has_default(object: &Value) -> bool {
     object
         .get("status")
         .and_then(|status| status.get("observedGeneration"))

@@ -7,9 +7,8 @@ use std::io::{self, ErrorKind, Write as _};
 use std::os::unix::fs::{FileExt as _, MetadataExt as _, PermissionsExt as _, fchown};
 use std::path::{Path, PathBuf};
 
-#[doc(hidden)]
 pub use self::reading::{
-    MAX_TEXT, open, read, read_from, read_text, read_utf8, to_utf8, variable, without_mark,
+    MAX_TEXT, decode, open, read, read_from, read_text, read_utf8, to_utf8, variable, without_mark,
 };
 
 /// The longest chain of symbolic links that Linux follows.

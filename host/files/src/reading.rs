@@ -1,5 +1,6 @@
 //! Reads files of a limited size, and credentials as editors save them.
 
+use std::borrow::Cow;
 use std::fs::File;
 use std::io::{self, ErrorKind, Read};
 use std::path::Path;
@@ -61,30 +62,35 @@ pub fn read_utf8(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
     read(path, MAX_TEXT).map(|bytes| to_utf8(&bytes))
 }
 
-/// Works like [`read_utf8`], and returns a string.
+/// Returns the text of a file of at most [`MAX_TEXT`] bytes.
 ///
 /// # Errors
-/// Also fails if the file is not text.
+/// Fails if the file is unreadable or larger, or like [`decode`].
 pub fn read_text(path: impl AsRef<Path>) -> io::Result<String> {
-    String::from_utf8(read_utf8(path)?)
-        .map_err(|_| io::Error::new(ErrorKind::InvalidData, "the file is not UTF-8 text"))
+    decode(&read(path, MAX_TEXT)?).map(Cow::into_owned)
 }
 
-/// Converts UTF-16 with a byte order mark, and drops the mark. Each line may have one, as in a bundle of concatenated files.
+/// Returns a text without its byte order mark.
+///
+/// # Errors
+/// Fails if the bytes are neither UTF-8, nor UTF-16 with a byte order mark.
+pub fn decode(bytes: &[u8]) -> io::Result<Cow<'_, str>> {
+    match encoding_rs::UTF_8.decode(bytes) {
+        (text, _, false) => Ok(text),
+        (_, _, true) => Err(io::Error::new(
+            ErrorKind::InvalidData,
+            "the file is not UTF-8 text",
+        )),
+    }
+}
+
+/// Works like [`decode`] for credentials. Each line may have a byte order mark, as in a bundle of concatenated files.
 ///
 /// Invalid text stays as it is, because PEM allows comments in any encoding.
 #[must_use]
 pub fn to_utf8(bytes: &[u8]) -> Vec<u8> {
-    let utf16 = |unit: fn([u8; 2]) -> u16| match bytes.as_chunks() {
-        (pairs, []) => String::from_utf16(&Vec::from_iter(pairs.iter().copied().map(unit))).ok(),
-        _ => None,
-    };
-    let converted = match bytes {
-        [0xff, 0xfe, ..] => utf16(u16::from_le_bytes),
-        [0xfe, 0xff, ..] => utf16(u16::from_be_bytes),
-        _ => None,
-    };
-    let bytes = converted.as_ref().map_or(bytes, String::as_bytes);
+    let decoded = decode(bytes);
+    let bytes = decoded.as_deref().map_or(bytes, str::as_bytes);
     let mut text = Vec::with_capacity(bytes.len());
     for line in bytes.split_inclusive(|byte| *byte == b'\n') {
         text.extend_from_slice(line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(line));
@@ -121,6 +127,13 @@ mod tests {
         for invalid in [&b"caf\xe9"[..], b"\xff\xfea"] {
             assert_eq!(to_utf8(invalid), invalid);
         }
+    }
+
+    #[test]
+    fn only_the_first_byte_order_mark_of_a_text_goes() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        crate::write(&file, "\u{feff}a = '''\n\u{feff}b'''").unwrap();
+        assert_eq!(read_text(&file).unwrap(), "a = '''\n\u{feff}b'''");
     }
 
     #[test]

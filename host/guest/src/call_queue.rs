@@ -83,7 +83,7 @@ impl CallQueue {
 
     /// Returns how many calls wait for a long turn.
     #[must_use]
-    pub fn waiting_long(&self) -> usize {
+    pub(crate) fn waiting_long(&self) -> usize {
         self.long.turns().waiting()
     }
 }
@@ -141,7 +141,7 @@ impl QueuedCall<'_> {
     }
 
     /// Releases the short turn, if the call has one. If the call has a long turn, it keeps that turn.
-    pub fn release_short_turn(&mut self) {
+    pub(crate) fn release_short_turn(&mut self) {
         self.short = None;
     }
 

@@ -31,7 +31,6 @@ pub mod module;
 
 mod features;
 
-#[doc(hidden)]
 pub mod origin;
 
 pub mod report;
@@ -49,7 +48,6 @@ pub mod compiler;
 mod compile_queue;
 
 mod long_calls;
-#[doc(hidden)]
 pub mod shares;
 
 pub mod call_queue;
@@ -59,7 +57,6 @@ pub mod bytes;
 
 pub mod source;
 
-#[doc(hidden)]
 pub mod chart;
 
 pub mod digest;

@@ -70,14 +70,12 @@ impl Module {
     }
 
     /// Returns whether the module is text that an interpreter runs.
-    #[doc(hidden)]
     #[must_use]
     pub const fn is_source(&self) -> bool {
         self.pre.has_program() && self.chart().is_none()
     }
 
     /// Returns the name and the version of the Helm chart, if the module is one.
-    #[doc(hidden)]
     #[must_use]
     pub const fn chart(&self) -> Option<&ChartMetadata> {
         self.metadata.chart.as_ref()
@@ -98,7 +96,6 @@ impl Module {
     }
 
     /// Returns the secure random numbers that the module declares. A Configurator can override them.
-    #[doc(hidden)]
     #[must_use]
     pub const fn secure_random(&self) -> SecureRandom {
         match self.metadata.features.fresh_random {
@@ -108,14 +105,12 @@ impl Module {
     }
 
     /// Returns whether the module's runtime seeds its own generators from the stable key, even if the handler has a fresh one.
-    #[doc(hidden)]
     #[must_use]
     pub const fn marks_seeding(&self) -> bool {
         self.metadata.features.marks_seeding
     }
 
     /// Returns the module as a run holds it.
-    #[doc(hidden)]
     #[must_use]
     pub fn for_runs(self: Arc<Self>) -> RunModule {
         let spelling = self.metadata.features.spelling;

@@ -54,7 +54,6 @@ pub struct GuestOptions {
     /// The interpreters for Helm charts, and for handlers that are given as text. Default: none, so such a module fails to load.
     pub interpreters: Interpreters,
     /// A function that gets the name and the size in bytes of each module before its compilation.
-    #[doc(hidden)]
     pub on_compile: Option<fn(&str, usize)>,
 }
 

@@ -14,7 +14,6 @@ use configurator_background::owners::Owner;
 use configurator_core::handler::{CallLimits, HandlerInput};
 use tokio::sync::oneshot;
 
-#[doc(hidden)]
 pub use self::{
     invocation::{CallProgress, Invocation},
     paused::PausedCall,
@@ -149,7 +148,6 @@ impl GuestRuntime {
     }
 
     /// Returns a handle whose handlers get their secure numbers from this key. See [`Module::marks_seeding`] for the other key.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_fresh_key(&self, key: [u8; 32]) -> Self {
         Self {
@@ -248,7 +246,6 @@ impl GuestRuntime {
     }
 
     /// Returns the most CPU time that a call in progress has used.
-    #[doc(hidden)]
     #[must_use]
     pub fn longest_call(&self) -> std::time::Duration {
         self.inner.shares.longest()

@@ -4,7 +4,6 @@
 //! omits the interpreter, so that hosts of different versions agree on it.
 
 use std::fmt;
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -47,7 +46,6 @@ impl fmt::Display for SourceLanguage {
 }
 
 /// The text of a module.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Source {
@@ -94,10 +92,6 @@ pub struct Interpreters {
     text: Arc<Read>,
     chart: Arc<ReadChart>,
 }
-
-// `GuestOptions` promises these traits. The runtime keeps nothing from a function that panics.
-impl UnwindSafe for Interpreters {}
-impl RefUnwindSafe for Interpreters {}
 
 impl Interpreters {
     /// Creates a provider from a function that returns the content of [an interpreter's file](SourceLanguage::interpreter_file), or the

@@ -1,7 +1,5 @@
 //! The bindings of `configurator:handler@0.1`. Their types stay in this module, and the rest of the crate uses the core's types.
 
-mod compat;
-
 mod from_guest;
 
 mod interpreter;
@@ -64,20 +62,13 @@ pub(crate) const VERSION: &str = "0.1";
 pub(crate) struct PreparedModule {
     instance: InstancePre<CallState>,
     describe: Export<(), (wit::ModuleDescription,)>,
-    handle: HandleExport,
+    handle: Export<HandleParams, HandleReturn>,
     /// The text that the module runs, if it is an interpreter.
     program: Option<Program>,
 }
 
 type HandleParams = (String, wit::HandlerInput);
 type HandleReturn = (Result<wit::HandlerOutput, wit::HandlerError>,);
-
-/// The function `handle`, in the contract that the module was built for.
-#[derive(Clone)]
-enum HandleExport {
-    Current(Export<HandleParams, HandleReturn>),
-    Old(Export<compat::Params, compat::Return>),
-}
 
 /// A type-checked function of a component.
 ///
@@ -94,10 +85,7 @@ impl<Params, Return> Clone for Export<Params, Return> {
 }
 
 /// An instance that is ready for calls.
-pub(crate) enum LiveInstance {
-    Current(TypedFunc<HandleParams, HandleReturn>),
-    Old(TypedFunc<compat::Params, compat::Return>),
-}
+pub(crate) struct LiveInstance(TypedFunc<HandleParams, HandleReturn>);
 
 /// The reason why [`LiveInstance::handle`] produced no output.
 pub(crate) enum HandleError {
@@ -120,13 +108,7 @@ impl PreparedModule {
     pub(crate) fn new(instance: InstancePre<CallState>) -> wasmtime::Result<Self> {
         Ok(Self {
             describe: Export::type_checked(&instance, "describe")?,
-            handle: match Export::type_checked(&instance, "handle") {
-                Ok(export) => HandleExport::Current(export),
-                // If neither contract fits, report the difference from the current one.
-                Err(error) => {
-                    HandleExport::Old(Export::type_checked(&instance, "handle").map_err(|_| error)?)
-                }
-            },
+            handle: Export::type_checked(&instance, "handle")?,
             instance,
             program: None,
         })
@@ -164,10 +146,7 @@ impl PreparedModule {
         store: &mut Store<CallState>,
     ) -> Result<LiveInstance, HandleError> {
         let instance = self.new_instance(store).await?;
-        Ok(match &self.handle {
-            HandleExport::Current(export) => LiveInstance::Current(export.get(store, &instance)?),
-            HandleExport::Old(export) => LiveInstance::Old(export.get(store, &instance)?),
-        })
+        Ok(LiveInstance(self.handle.get(store, &instance)?))
     }
 }
 
@@ -185,17 +164,8 @@ impl LiveInstance {
         input
             .pass_through_args
             .retain(|(name, _)| origin::is_visible(name, features));
-        let output = match self {
-            Self::Current(function) => {
-                let params = (handler.into(), input);
-                function.call_async(&mut *store, params).await?.0
-            }
-            Self::Old(function) => {
-                let params = (handler.into(), input.into());
-                let (output,) = function.call_async(&mut *store, params).await?;
-                output.map(Into::into)
-            }
-        };
+        let params = (handler.into(), input);
+        let (output,) = self.0.call_async(&mut *store, params).await?;
         Ok(from_guest::handler_output(output, limits)?)
     }
 }

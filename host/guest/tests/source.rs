@@ -1,6 +1,5 @@
 //! Modules that are given as text or as a chart, on a tiny interpreter.
 
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -139,6 +138,3 @@ fn charts_share_their_own_interpreter() {
 fn a_component_that_resembles_a_tar_is_not_a_chart() {
     assert!((0..6).all(|shift| !is_chart(&text(&"ustar ".repeat(60)[shift..]))));
 }
-
-// Embedders pass the options to `catch_unwind`.
-const _: fn(&GuestOptions) -> (&dyn UnwindSafe, &dyn RefUnwindSafe) = |options| (options, options);

@@ -127,7 +127,7 @@ impl ModuleCopies {
     }
 
     /// Stores a record for this name, replacing any earlier one.
-    pub fn put_record<R: Serialize>(&self, name: &str, record: &R) {
+    pub(crate) fn put_record<R: Serialize>(&self, name: &str, record: &R) {
         let Some(path) = self.record_path(name) else {
             return;
         };

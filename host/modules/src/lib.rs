@@ -1,6 +1,5 @@
 //! Module sources (files, ConfigMaps and OCI registries), and a cache of fetched modules.
 
-#[doc(hidden)]
 pub mod chart;
 mod config_map;
 mod copies;
@@ -11,7 +10,6 @@ mod guarded;
 pub mod oci;
 mod permitted;
 mod policy;
-#[doc(hidden)]
 pub mod source_code;
 mod sources;
 
@@ -60,7 +58,6 @@ impl From<Vec<u8>> for FetchedModule {
 }
 
 /// A module, with what its source needs to check it again on another host.
-#[doc(hidden)]
 #[derive(Debug, Clone)]
 pub struct ExportedModule {
     /// The component, or the archive of a chart.
@@ -112,7 +109,6 @@ pub trait ModuleSource: Send + Sync + 'static {
     }
 
     /// Fetches a pinned module for the host's store. The default returns `None`, so that no stored module bypasses the source's rules.
-    #[doc(hidden)]
     async fn export(
         &self,
         _module: &ModuleSpec,
@@ -122,7 +118,6 @@ pub trait ModuleSource: Send + Sync + 'static {
     }
 
     /// Fetches a pinned module that a host has exported, if today's policies allow it. `stored` has its bytes, if the store kept them.
-    #[doc(hidden)]
     async fn import(
         &self,
         module: &ModuleSpec,

@@ -121,7 +121,6 @@ impl ModulePolicy {
     }
 
     /// Sets `modules.source`.
-    #[doc(hidden)]
     #[must_use]
     pub const fn with_source(mut self, is_allowed: Option<bool>) -> Self {
         self.source = is_allowed;
@@ -149,7 +148,7 @@ impl ModulePolicy {
     ///
     /// # Errors
     /// Fails if the policy does not allow the repository.
-    pub fn check_repository(&self, repository: &str) -> Result<(), PolicyError> {
+    pub(crate) fn check_repository(&self, repository: &str) -> Result<(), PolicyError> {
         let Some(listed) = &self.registries else {
             return Ok(());
         };
@@ -237,7 +236,6 @@ impl ModulePolicies {
     ///
     /// # Errors
     /// Fails with the error of the first policy that forbids source code.
-    #[doc(hidden)]
     pub fn check_source_code(&self) -> Result<(), PolicyError> {
         self.iter()
             .try_for_each(|policy| policy.check_source_code())

@@ -15,7 +15,6 @@ pub fn encode(language: LanguageSpec, text: &str) -> ModuleBytes {
 }
 
 /// Works like [`encode`], with the name that a Configurator gives the text.
-#[doc(hidden)]
 #[must_use]
 pub fn encode_declared(source: &SourceSpec, text: &str) -> ModuleBytes {
     let name = source.name.as_deref().unwrap_or(file_name(source.language));
@@ -54,7 +53,7 @@ pub fn text_in(map: Option<&ConfigMap>, location: &SourceConfigMapSpec) -> Resul
     // kubectl stores a file in UTF-16 here.
     let bytes = map.binary_data.as_ref().and_then(|data| data.get(key));
     let bytes = bytes.ok_or_else(|| format!("the ConfigMap {name} has no key {key:?}"))?;
-    String::from_utf8(configurator_files::to_utf8(&bytes.0)).map_err(|_| {
+    configurator_files::decode(&bytes.0).map(String::from).map_err(|_| {
         format!("the key {key:?} of the ConfigMap {name} is not text; save the source code as UTF-8, or use module.configMap for a built module")
     })
 }

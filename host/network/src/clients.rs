@@ -191,7 +191,6 @@ impl Clients {
 
     /// Reaches each server through the first of these proxies that matches it. As with [`proxy_hosts`](Self::proxy_hosts), the clients
     /// cannot check the addresses of its name.
-    #[doc(hidden)]
     #[must_use]
     pub fn proxies(mut self, proxies: Vec<ProxiedHost>) -> Self {
         self.proxies = proxies;

@@ -21,11 +21,9 @@ use std::time::Duration;
 
 pub use self::address::AddressClass;
 pub use self::clients::{ClientOptions, Clients, NetworkError, authority, describe_client_error};
-#[doc(hidden)]
 pub use self::crypto::{ensure_crypto_provider, ring_provider};
 pub use self::custom_tls::CustomTls;
 pub use self::internal_host::{InternalHost, InternalHostError};
-#[doc(hidden)]
 pub use self::loopback::confine_to_loopback;
 pub use self::names::{NameResolver, SystemResolver};
 pub use self::proxied_host::ProxiedHost;

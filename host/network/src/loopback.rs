@@ -13,7 +13,6 @@ static RECORD: OnceLock<fn(&str)> = OnceLock::new();
 
 /// Confines the clients that this process creates from now on to loopback. Passes each refused destination to the `record` of the first
 /// call. This function serves the project's tests, and is outside the stable API.
-#[doc(hidden)]
 pub fn confine_to_loopback(record: fn(&str)) {
     RECORD.get_or_init(|| record);
 }

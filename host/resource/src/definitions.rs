@@ -16,7 +16,6 @@ pub fn definitions() -> Vec<Value> {
 }
 
 /// Parses the [`definitions`] one at a time. Together they take several megabytes.
-#[doc(hidden)]
 pub fn each_definition() -> impl Iterator<Item = Value> {
     let texts: Vec<&RawValue> = serde_json::from_str(JSON).unwrap_or_default();
     texts.into_iter().filter_map(|text| text.get().parse().ok())

@@ -26,7 +26,6 @@ mod rollout;
 mod scope;
 mod secure_random;
 mod sets;
-#[doc(hidden)]
 pub mod short_form;
 pub mod size;
 mod source;
@@ -49,7 +48,6 @@ pub use self::cause::Cause;
 pub use self::chain::{BatchSpec, ChainPhaseSpec, ChainSpec};
 pub use self::cluster::{ClusterConfigurator, ClusterConfiguratorSpec};
 pub use self::definitions::definitions;
-#[doc(hidden)]
 pub use self::definitions::each_definition;
 pub use self::deletion::{DeletionBySpec, DeletionSpec, SetsDeletionSpec};
 pub use self::endpoint::login::{
@@ -203,7 +201,6 @@ pub struct ConfiguratorSpec {
 
 impl ConfiguratorSpec {
     /// Returns each `fromObject` that a cleanup may be unable to read, as a field and a warning.
-    #[doc(hidden)]
     pub fn ledger_warnings(&self) -> impl Iterator<Item = (String, &'static str)> {
         let has_finalizer = self.deletion.by == DeletionBySpec::Finalizer
             || self.sets.is_some()
@@ -217,7 +214,6 @@ impl ConfiguratorSpec {
     }
 
     /// Returns whether the Configurator has webhooks, and neither a chain nor a machine.
-    #[doc(hidden)]
     #[must_use]
     pub const fn has_only_webhooks(&self) -> bool {
         self.webhooks.is_some() && self.chain.is_none() && self.machine.is_none()

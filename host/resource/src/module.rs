@@ -65,7 +65,6 @@ impl ModuleSpec {
     }
 
     /// Returns `source.configMap`.
-    #[doc(hidden)]
     #[must_use]
     pub fn source_config_map(&self) -> Option<&SourceConfigMapSpec> {
         self.source.as_ref()?.config_map.as_ref()
@@ -166,7 +165,6 @@ pub struct SecretReference {
 
 impl SecretReference {
     /// Returns whether the manifest omits the reference.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_unset(&self) -> bool {
         *self == Self::default()

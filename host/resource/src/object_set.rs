@@ -276,7 +276,6 @@ pub struct MemberStatus {
 
 impl MemberStatus {
     /// Returns the name of the member and the reason for its state. Some reasons already start with the name.
-    #[doc(hidden)]
     #[must_use]
     pub fn summary(&self) -> String {
         let Self { object, reason, .. } = self;

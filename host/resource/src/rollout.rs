@@ -34,7 +34,6 @@ impl RolloutSpec {
     }
 
     /// Returns whether `status.rollout` leads the hosts through the stages.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_staged(&self) -> bool {
         self.rehearse.is_some()
@@ -45,7 +44,6 @@ impl RolloutSpec {
     }
 
     /// Returns the percentage of each step.
-    #[doc(hidden)]
     #[must_use]
     pub fn steps(&self) -> &[u8] {
         match &self.canary {
@@ -246,7 +244,6 @@ pub struct CohortStatus {
 
 impl RolloutStatus {
     /// Returns the value of `approved` for this rollout. It names both revisions, and the kinds and numbers of the rehearsed deletions.
-    #[doc(hidden)]
     #[must_use]
     pub fn approval(&self) -> String {
         let effects = self
@@ -270,7 +267,6 @@ impl RolloutStatus {
 
 impl RehearsalStatus {
     /// Returns one phrase for each group, such as `37 restart a StatefulSet`, with its effect if it has one.
-    #[doc(hidden)]
     #[must_use]
     pub fn phrases(&self) -> Vec<(String, Option<&EffectStatus>)> {
         let mut phrases = vec![(format!("{} unchanged", self.unchanged), None)];
@@ -286,7 +282,6 @@ impl RehearsalStatus {
     }
 
     /// Returns all phrases in one line, each with its first path.
-    #[doc(hidden)]
     #[must_use]
     pub fn summary(&self) -> String {
         let phrases = self.phrases().into_iter().map(|(phrase, effect)| {

@@ -55,7 +55,6 @@ pub enum LanguageSpec {
 
 impl LanguageSpec {
     /// Returns the language of a source file, by its name.
-    #[doc(hidden)]
     #[must_use]
     pub fn of_file(name: &str) -> Option<Self> {
         match name.rsplit_once('.')?.1 {
@@ -84,7 +83,6 @@ pub struct SourceConfigMapSpec {
 
 impl SourceConfigMapSpec {
     /// Returns the namespace and the name of the ConfigMap.
-    #[doc(hidden)]
     #[must_use]
     pub fn object(&self) -> ObjectRef {
         ObjectRef {

@@ -114,7 +114,6 @@ pub enum RelationSpec {
 
 impl WatchSpec {
     /// Returns whether the kind is Pod, Node or Namespace. The host never places a finalizer on those.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_shared_kind(&self) -> bool {
         self.api_version == "v1" && matches!(&*self.kind, "Pod" | "Node" | "Namespace")

@@ -19,7 +19,6 @@ pub struct WebhooksSpec {
 
 impl WebhooksSpec {
     /// Returns whether the updates of a subresource call any handler.
-    #[doc(hidden)]
     #[must_use]
     pub fn covers(&self, subresource: &str) -> bool {
         self.default
@@ -29,7 +28,6 @@ impl WebhooksSpec {
     }
 
     /// Returns the warning about `validate` that applies if the watched kind has the subresource `scale`.
-    #[doc(hidden)]
     #[must_use]
     pub fn scale_warning(&self) -> Option<&'static str> {
         let validate = self.validate.as_ref()?;
@@ -87,7 +85,6 @@ impl Default for AdmissionWebhookSpec {
 
 impl AdmissionWebhookSpec {
     /// Returns whether the updates of a subresource call the handler.
-    #[doc(hidden)]
     #[must_use]
     pub fn covers(&self, subresource: &str) -> bool {
         self.subresources

@@ -99,7 +99,11 @@ impl FieldError {
     }
 
     /// Creates the error for a value of the wrong type.
-    pub fn type_invalid(path: impl Into<String>, value: &Value, detail: impl AsRef<str>) -> Self {
+    pub(crate) fn type_invalid(
+        path: impl Into<String>,
+        value: &Value,
+        detail: impl AsRef<str>,
+    ) -> Self {
         Self::new(
             path,
             Reason::TypeInvalid,
@@ -147,7 +151,7 @@ impl FieldError {
     }
 
     /// Creates the error for a string of more than `max` bytes or characters.
-    pub fn too_long(path: impl Into<String>, max: u64) -> Self {
+    pub(crate) fn too_long(path: impl Into<String>, max: u64) -> Self {
         Self::new(
             path,
             Reason::TooLong,

@@ -81,7 +81,7 @@ pub fn qualified_name_errors(name: &str) -> Vec<String> {
 
 /// Returns the reason why a label value is invalid, if any.
 #[must_use]
-pub fn label_value_error(value: &str) -> Option<String> {
+pub(crate) fn label_value_error(value: &str) -> Option<String> {
     if value.len() > 63 {
         return Some("must be no more than 63 bytes".to_owned());
     }

@@ -97,7 +97,7 @@ impl Quantity {
 
     /// Returns the sum, with the suffix format of `self`.
     #[must_use]
-    pub fn plus(self, other: Quantity) -> Quantity {
+    pub(crate) fn plus(self, other: Quantity) -> Quantity {
         Quantity {
             nanos: self.nanos.saturating_add(other.nanos),
             format: self.format,
@@ -106,7 +106,7 @@ impl Quantity {
 
     /// Returns the difference, with the suffix format of `self`.
     #[must_use]
-    pub fn minus(self, other: Quantity) -> Quantity {
+    pub(crate) fn minus(self, other: Quantity) -> Quantity {
         Quantity {
             nanos: self.nanos.saturating_sub(other.nanos),
             format: self.format,

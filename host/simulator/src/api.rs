@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use configurator_apiserver::ApiServerOptions;
 use configurator_core::backoff::mix;
-use configurator_host::clock::{Clock as _, VirtualClock};
+use configurator_tasks::clock::{Clock as _, VirtualClock};
 use parking_lot::Mutex;
 
 /// Returns the options for an embedded API in virtual time. The API derives its uids and generated names from a seed.
@@ -35,10 +35,6 @@ impl Random {
     /// Returns an independent generator that continues the same sequence.
     pub(crate) fn fork(&self) -> Arc<Self> {
         Self::new(*self.0.lock())
-    }
-
-    pub(crate) fn reseed(&self, seed: u64) {
-        *self.0.lock() = seed;
     }
 
     fn fill(&self, buffer: &mut [u8]) {

@@ -12,7 +12,7 @@ use configurator_core::glob;
 use configurator_core::kubernetes_call::LogOptions;
 use configurator_core::request::{ExecRequest, Inquiry, KubernetesRequest, Operation, api_version};
 use configurator_core::result::SinkResponse;
-use configurator_host::sinks::{Scope, Sink, Sinks};
+use configurator_sinks::{Scope, Sink, Sinks};
 use parking_lot::Mutex;
 use serde_json::{Map, Value, json};
 

@@ -10,7 +10,7 @@ use configurator_core::request::{KubernetesVerb, ObjectRef, Operation};
 use configurator_core::result::RequestResult;
 use configurator_core::rounds::is_suspension;
 use configurator_core::run::{Call, Finish, Run, RunEnd};
-use configurator_host::redaction::Redactor;
+use configurator_host::internal::redaction::Redactor;
 use serde_json::{Map, Value, json};
 
 use crate::changes::changes;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use configurator_host::resource::duration;
-use configurator_host::sinks::Scope;
+use configurator_resource::duration;
+use configurator_sinks::Scope;
 use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::sync::SetOnce;

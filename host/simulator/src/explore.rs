@@ -20,7 +20,7 @@ use configurator_guest::digest::Digest;
 use configurator_guest::log::no_log;
 use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::recording::result_as_json;
+use configurator_host::internal::recording::result_as_json;
 
 use self::comparison::{difference, state};
 pub use self::report::{Coverage, ExplorationReport, Finding, FindingKind, VaryingHandler};

@@ -7,7 +7,7 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::glob;
 use configurator_core::request::{Operation, SinkName};
 use configurator_core::result::SinkResponse;
-use configurator_host::sinks::{Scope, Sink, misrouted};
+use configurator_sinks::{Scope, Sink, misrouted};
 
 use crate::responses::ScriptedResponses;
 use crate::scenario::ScriptedExtensionResponse;

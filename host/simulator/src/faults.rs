@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use async_trait::async_trait;
+use configurator_cluster::objects;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::glob;
@@ -13,9 +14,8 @@ use configurator_core::request::{
     KubernetesRequest, KubernetesVerb, Operation, SinkName, api_version,
 };
 use configurator_core::result::{HttpResponse, SinkResponse};
-use configurator_host::objects;
-use configurator_host::sinks::{Scope, Sink, Sinks, is_safe};
-use configurator_host::testplane::Trigger;
+use configurator_host::internal::testplane::Trigger;
+use configurator_sinks::{Scope, Sink, Sinks, is_safe};
 use kube::api::{Api, ApiResource, DynamicObject, Patch, PatchParams};
 use kube::{Client, ResourceExt as _};
 use parking_lot::Mutex;
@@ -277,7 +277,9 @@ impl Sink for FaultySink {
     ) -> Result<SinkResponse, Fault> {
         // A webhook reads outside any run. A fault there would only fail a step of the scenario.
         let is_of_webhook = scope.attempt == 0 && scope.request_name.contains('#');
-        if is_of_webhook || configurator_host::workloads::is_controller(&scope.configurator) {
+        if is_of_webhook
+            || configurator_host::internal::workloads::is_controller(&scope.configurator)
+        {
             return self.inner.execute(operation, scope).await;
         }
         let before = match self.script.is_repeat_pass() {

@@ -3,7 +3,8 @@
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
-use configurator_host::{manifest_files, resource};
+use configurator_host::internal::manifest_files;
+use configurator_resource as resource;
 use configurator_yaml::list;
 use serde_json::Value;
 

@@ -21,8 +21,6 @@
 pub mod api;
 mod changes;
 mod cluster;
-pub mod compat;
-#[doc(hidden)]
 pub mod diagnosis;
 mod discovery;
 mod effects;
@@ -31,12 +29,12 @@ pub mod explore;
 mod extensions;
 mod faults;
 mod files;
+mod framing;
 mod golden;
 pub mod loops;
 mod matching;
 mod members;
 mod modules;
-#[doc(hidden)]
 pub mod needs;
 mod observer;
 pub mod outcome;
@@ -53,7 +51,6 @@ use std::sync::Arc;
 
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::{GuestError, GuestRuntime};
-
 use explore::{Exploration, ExplorationReport};
 use outcome::Outcome;
 use play::template::Template;
@@ -121,7 +118,6 @@ impl Simulator {
     }
 
     /// Returns the runtime. Scenarios share a module that you load with it, for as long as you hold the module.
-    #[doc(hidden)]
     #[must_use]
     pub const fn guest(&self) -> &GuestRuntime {
         &self.guest

@@ -1,7 +1,7 @@
 //! Compares objects with the fields that a scenario expects.
 
+use configurator_cluster::objects::text;
 use configurator_core::count::counted;
-use configurator_host::objects::text;
 use serde_json::{Value, json};
 
 /// The field of an expected object without a name that holds the number of objects.

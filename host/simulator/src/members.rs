@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use configurator_cluster::objects::text;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::desired::marks;
-use configurator_host::objects::text;
 use parking_lot::Mutex;
 use serde_json::Value;
 

@@ -6,11 +6,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use configurator_host::modules::{
+use configurator_host::internal::workloads;
+use configurator_modules::{
     FetchedModule, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,
 };
-use configurator_host::resource::{Configurator, ModuleSpec};
-use configurator_host::workloads;
+use configurator_resource::{Configurator, ModuleSpec};
 
 use crate::scenario::Scenario;
 

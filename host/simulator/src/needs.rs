@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use configurator_host::resource;
+use configurator_resource as resource;
 use serde_json::Value;
 
 use crate::files;
@@ -22,7 +22,6 @@ pub struct ModuleNeeds {
 
 impl Scenario {
     /// Returns the modules that the scenario needs. Skips invalid manifests, because playing the scenario reports them.
-    #[doc(hidden)]
     #[must_use]
     pub fn module_needs(&self) -> ModuleNeeds {
         let mut needs = ModuleNeeds::default();

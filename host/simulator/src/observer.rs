@@ -7,8 +7,8 @@ use configurator_core::plan::Plan;
 use configurator_core::request::ObjectRef;
 use configurator_core::result::RequestResult;
 use configurator_core::run::{Call, Run};
+use configurator_host::internal::workloads;
 use configurator_host::observer::{Notice, RunEnd, RunObserver};
-use configurator_host::workloads;
 
 use crate::loops::LoopDetector;
 use crate::record::Recorder;

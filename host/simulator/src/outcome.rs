@@ -4,9 +4,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use configurator_cluster::objects::text;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
-use configurator_host::objects::text;
 use configurator_host::observer::Notice;
 use serde_json::{Map, Value, json};
 
@@ -44,13 +44,10 @@ pub struct Outcome {
     /// The parts of the scenario that have had no effect, if they fail it.
     pub(super) ignored: Vec<String>,
     /// Those parts if they do not fail it, and the reads that nothing follows.
-    #[doc(hidden)]
     pub warnings: Vec<String>,
     /// The CustomResourceDefinitions of the scenario, and each version of each member.
-    #[doc(hidden)]
     pub sent: Vec<Value>,
     /// The ServiceAccounts that exist at the end, as `namespace/name`.
-    #[doc(hidden)]
     pub accounts: BTreeSet<String>,
     pub(super) rejected: Vec<RejectedMember>,
     /// The time of the first call of each run.

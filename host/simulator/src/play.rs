@@ -20,13 +20,13 @@ use configurator_core::run::MAX_POLL_INTERVAL;
 use configurator_core::time::Timestamp;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_host::call_mode::CallMode;
-use configurator_host::clock::VirtualClock;
 use configurator_host::host::{DefaultPolicy, Host};
-use configurator_host::resource;
-use configurator_host::resource::object_set::ObjectSet;
 use configurator_host::seal::StateKey;
-use configurator_host::sinks::configstore::EmbeddedConfigStore;
-use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretGenerator};
+use configurator_resource as resource;
+use configurator_resource::object_set::ObjectSet;
+use configurator_sinks::configstore::EmbeddedConfigStore;
+use configurator_sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretGenerator};
+use configurator_tasks::clock::VirtualClock;
 use kube::Client;
 use kube::api::{Api, ListParams};
 use parking_lot::Mutex;
@@ -36,7 +36,6 @@ use tokio_util::sync::CancellationToken;
 use self::template::Template;
 use crate::SimulatorError;
 use crate::cluster::ClusterScript;
-use crate::compat::Converter;
 use crate::diagnosis::Audit;
 use crate::endless::EndlessFaults;
 use crate::extensions::ScriptedExtensions;
@@ -188,9 +187,8 @@ struct World<'a> {
     companions: Vec<Value>,
     /// The rules to add to each Configurator that the scenario applies.
     pasted: MissingRules,
-    converter: Converter,
     modules: PreparedModules,
-    /// True if a Configurator has the short form. The host then recovers from failures, and a part without an effect fails the scenario.
+    /// True if a Configurator has the short form. A part without an effect then fails the scenario.
     is_short: bool,
     ignored: Mutex<ignored::Ignored>,
     /// The CustomResourceDefinitions that the scenario has applied.
@@ -275,12 +273,7 @@ impl<'a> World<'a> {
         let server = template.fork(clock).await?;
         let client = Client::new(server.clone(), "default");
         let declared = crate::files::declared(scenario)?;
-        let converter = template.converter.clone();
-        let manifests: Vec<_> = declared
-            .configurators
-            .into_iter()
-            .map(|one| converter.object(one))
-            .collect::<Result<_, _>>()?;
+        let manifests = declared.configurators;
         let configurators: Vec<_> = manifests
             .iter()
             .cloned()
@@ -315,7 +308,6 @@ impl<'a> World<'a> {
             declared_in: declared.file,
             unmet_steps: Mutex::default(),
             pasted,
-            converter,
             modules,
         })
     }
@@ -340,7 +332,6 @@ impl<'a> World<'a> {
             .state_key(StateKey::new([0; 32]))
             .detect_restores(false)
             .predictable_random()
-            .recovery(self.recovers())
             .default_policy(DefaultPolicy::Allowed)
             .http_sink(self.http.clone())
             .decorate_sinks(move |sinks| match workloads {
@@ -410,10 +401,6 @@ impl<'a> World<'a> {
             .await?;
         tokio::time::sleep(PROPAGATION_DELAY).await;
         Ok(())
-    }
-
-    const fn recovers(&self) -> bool {
-        self.scenario.recovery || self.is_short
     }
 
     fn is_machine(&self) -> bool {

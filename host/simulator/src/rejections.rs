@@ -1,8 +1,8 @@
 //! The members of sets that a server still rejects when a scenario ends. A scenario settles while the host waits to retry them.
 
 use configurator_core::request::ObjectRef;
-use configurator_host::resource::Cause;
-use configurator_host::resource::object_set::ObjectSet;
+use configurator_resource::Cause;
+use configurator_resource::object_set::ObjectSet;
 
 use crate::golden::GoldenFile;
 use crate::outcome::Outcome;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use configurator_host::testplane::Trigger;
+use configurator_host::internal::testplane::Trigger;
 use parking_lot::Mutex;
 
 /// The remaining responses, in scenario order.

@@ -6,11 +6,11 @@ pub(crate) mod uses;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use configurator_cluster::objects::items;
 use configurator_core::capability::Capabilities;
 use configurator_core::capability::scope::SAME_AS_OBJECT;
 use configurator_core::request::ObjectRef;
-use configurator_host::declaration;
-use configurator_host::objects::items;
+use configurator_host::internal::declaration;
 use serde_json::{Value, json};
 
 const KUBERNETES: &str = "kubernetes";

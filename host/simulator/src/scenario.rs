@@ -5,10 +5,10 @@ mod cluster;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use configurator_cluster::objects::text;
 use configurator_core::fault::FaultKind;
-use configurator_host::manifest_files;
-use configurator_host::objects::text;
-use configurator_host::resource::duration;
+use configurator_host::internal::manifest_files;
+use configurator_resource::duration;
 use k8s_openapi::schemars::{self, JsonSchema, Schema, SchemaGenerator};
 use kube::core::Duration;
 use serde::{Deserialize, Serialize};
@@ -39,11 +39,9 @@ pub struct Scenario {
     /// True to simulate Nodes and workloads. The simulator does not record the runs of their controllers or inject faults into them.
     #[serde(default)]
     pub workloads: bool,
-    /// True to let the host recover from failures as it does on a cluster, with early resyncs and continued deletions, and to record its
-    /// diagnostic Events. The scenario does not wait for these attempts, so let time pass with a step. With a Configurator in the short form, the
-    /// host always recovers.
+    /// Has no effect, because the host always recovers from failures as it does on a cluster. `false` is an error.
     #[serde(default)]
-    pub recovery: bool,
+    recovery: Option<bool>,
     /// The maximum number of handler calls for one object at one instant of virtual time. Exceeding it fails the scenario with `NoProgress`.
     #[serde(default = "default_calls_per_instant")]
     pub max_calls_per_instant: usize,
@@ -425,9 +423,13 @@ impl Scenario {
                 });
             }
         }
+        if scenario.recovery == Some(false) {
+            let message = "recovery: the host always recovers from failures, as it does on a cluster; remove the field, and run \
+                `configurator simulate --update`";
+            return Err(malformed(file, message));
+        }
         cluster::check(&scenario).map_err(|message| malformed(file, message))?;
         scenario.steps.iter_mut().for_each(Step::shorten);
-        crate::compat::upgrade(&mut scenario);
         Ok(scenario)
     }
 
@@ -435,13 +437,12 @@ impl Scenario {
         self.limit != default_limit()
     }
 
-    /// Returns whether a Configurator under test has the short form.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn has_short_form(&self) -> bool {
-        let is_short = configurator_host::resource::short_form::is_short;
-        crate::files::declared(self)
-            .is_ok_and(|declared| declared.configurators.iter().any(is_short))
+    /// Returns the Configurators under test, as they are written.
+    ///
+    /// # Errors
+    /// Fails if their file is unreadable or has none.
+    pub fn configurators(&self) -> Result<Vec<Value>, SimulatorError> {
+        Ok(crate::files::declared(self)?.configurators)
     }
 
     /// Returns the scenario's name, which is its file name without the extension.

@@ -8,7 +8,7 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::backoff::mix;
 use configurator_core::fault::Fault;
 use configurator_core::result::SinkResponse;
-use configurator_host::sinks::{Scope, Sink, Sinks};
+use configurator_sinks::{Scope, Sink, Sinks};
 
 /// The exclusive upper bound on how often a request yields to other runnable tasks. Virtual time does not advance meanwhile.
 const YIELD_LIMIT: u64 = 16;

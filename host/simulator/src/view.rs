@@ -7,7 +7,7 @@ use configurator_core::request::{
     PatchType, PropagationPolicy, Request, Requests,
 };
 use configurator_core::run::Run;
-use configurator_host::redaction::{REDACTED, Redactor};
+use configurator_host::internal::redaction::{REDACTED, Redactor};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 

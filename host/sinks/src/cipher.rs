@@ -28,7 +28,6 @@ impl Cipher {
     }
 
     /// Lets the cipher also open the values that this key has sealed.
-    #[doc(hidden)]
     #[must_use]
     pub fn accepting(mut self, key: &Key) -> Self {
         self.0.accepted.push(XChaCha20Poly1305::new(key));

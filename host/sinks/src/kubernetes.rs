@@ -7,7 +7,6 @@ mod discovery;
 mod exec;
 mod list_items;
 mod logs;
-#[doc(hidden)]
 pub mod metadata;
 mod page;
 mod small_pages;
@@ -38,9 +37,7 @@ use kube::client::Body;
 use self::catalog::Catalog;
 use self::chunks::Chunks;
 use self::discovery::Subresources;
-#[doc(hidden)]
 pub use self::discovery::Unserved;
-#[doc(hidden)]
 pub use self::small_pages::with_small_pages;
 use self::verbs::Sender;
 use self::versions::Versions;

@@ -15,7 +15,6 @@
 pub mod cipher;
 pub mod configstore;
 pub mod credentials;
-#[doc(hidden)]
 pub mod exchange;
 pub mod extensions;
 #[cfg(feature = "http")]
@@ -29,9 +28,7 @@ pub mod throttle;
 pub mod warnings;
 
 mod blobs;
-mod compat;
 
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -45,7 +42,6 @@ use configurator_core::result::SinkResponse;
 use configurator_core::service_account::ServiceAccount;
 
 pub use self::blobs::StoreWatch;
-#[doc(hidden)]
 pub use self::blobs::{WatchFeed, WatchedVersion};
 use self::configstore::{Companion, Fence};
 use crate::response_budget::ResponseReservation;
@@ -108,13 +104,8 @@ pub struct Scope {
     /// The credentials for a request to a [named endpoint](AuthorizedOperation::endpoint). Only the HTTP sink itself receives them.
     pub credentials: Option<Arc<credentials::Credentials>>,
     /// Receives what the host's own sinks know about an HTTP request. A sink that wraps another passes it on unchanged.
-    #[doc(hidden)]
     pub exchange: exchange::Exchange,
 }
-
-// These traits are part of the released API. A scope only passes on its shared values, and has no invariant that a panic can break.
-impl UnwindSafe for Scope {}
-impl RefUnwindSafe for Scope {}
 
 /// The sinks of a host.
 #[derive(Clone)]

@@ -3,16 +3,16 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects::hash;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::ObjectRef;
 use configurator_core::run::Run;
+use configurator_sinks::kubernetes::DEFAULT_TIMEOUT;
 
 use super::ReadCache;
 use super::query::{Query, in_order};
 use super::view::KnownChange;
-use crate::cluster::faults::fault_of;
-use crate::objects::hash;
-use crate::sinks::kubernetes::DEFAULT_TIMEOUT;
 use crate::watching::informers::CachedObject;
 
 /// The unconfirmed absences of the runs in progress, by object.

@@ -8,12 +8,12 @@ use std::num::NonZeroU64;
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::objects::hash;
 use configurator_core::request::{ObjectKey, ObjectRef};
 use configurator_core::time::Timestamp;
 
 use super::fingerprint::Fingerprint;
 use super::query::Query;
-use crate::objects::hash;
 use crate::watching::informers::CachedObject;
 
 /// The average time between two runs that dependencies start for one object. It bounds a handler that changes what it reads.

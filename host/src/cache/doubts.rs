@@ -4,12 +4,12 @@
 
 use std::sync::Arc;
 
+use configurator_cluster::objects;
 use configurator_core::request::ObjectRef;
+use configurator_sinks::kubernetes::DEFAULT_TIMEOUT;
 use kube::api::{ApiResource, ListParams};
 
 use super::Cache;
-use crate::objects;
-use crate::sinks::kubernetes::DEFAULT_TIMEOUT;
 use crate::watching::informers::{self, CachedObject};
 use crate::watching::watched::LazyObject;
 

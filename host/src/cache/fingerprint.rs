@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use configurator_cluster::objects::{self, hash};
 use configurator_core::document::Document;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::APIResource;
 use kube::api::ListParams;
@@ -11,7 +12,6 @@ use serde::Deserialize;
 
 use super::query::{Part, Query};
 use super::written_part::digest_of_part;
-use crate::objects::{self, hash};
 use crate::watching::informers::CachedObject;
 
 /// The summary of a result. The default is that of an empty result.

@@ -1,10 +1,10 @@
 //! The fields that a read follows.
 
+use configurator_cluster::objects::{hash, text};
 use configurator_core::document::Document;
 use configurator_core::projection::Projection;
 use serde_json::Value;
 
-use crate::objects::{hash, text};
 use crate::watching::informers::CachedObject;
 
 /// The estimated memory of a projection, without its configured paths.

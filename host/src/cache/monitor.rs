@@ -5,6 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::time::Timestamp;
+use configurator_resource::DegradedStatus;
+use configurator_sinks::kubernetes::DEFAULT_TIMEOUT;
+use configurator_tasks::clock::sleep_until;
+use configurator_tasks::if_some;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 
@@ -12,10 +16,6 @@ use super::fingerprint::Fingerprint;
 use super::query::{Part, Query, in_order};
 use super::watches::IDLE_TIMEOUT;
 use super::{Cache, State, is_refusal};
-use crate::clock::sleep_until;
-use crate::resource::DegradedStatus;
-use crate::sinks::kubernetes::DEFAULT_TIMEOUT;
-use crate::tasks::if_some;
 use crate::watching::informers::{Change, SyncState};
 
 /// The time between two sweeps while a watch is unavailable or behind. Each sweep starts a round of polls.

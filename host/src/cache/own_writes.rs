@@ -9,13 +9,13 @@ mod loops;
 use std::collections::BTreeMap;
 
 use configurator_core::request::ObjectRef;
+use configurator_tasks::clock::SharedClock;
 use kube::api::ApiResource;
 use parking_lot::Mutex;
 
 use self::fields::Managers;
 pub(crate) use self::fields::{OwnFields, Writer};
 pub(crate) use self::loops::{Loops, SharedLineage};
-use crate::clock::SharedClock;
 
 /// The versions that writes have given objects, each with its writer.
 type Versions = BTreeMap<ObjectRef, Vec<(Writer, u64)>>;

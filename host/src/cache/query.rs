@@ -4,17 +4,17 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
+use configurator_cluster::objects;
 use configurator_core::kubernetes_call::PAGE_SIZE;
 use configurator_core::request::{
     Inquiry, KubernetesRequest, KubernetesVerb, ObjectKey, ObjectRef, api_version,
 };
+use configurator_sinks::kubernetes::{metadata, with_small_pages};
 use kube::Client;
 use kube::api::{ApiResource, ListParams};
 
 use super::followed::Followed;
 use super::selector::Selector;
-use crate::objects;
-use crate::sinks::kubernetes::{metadata, with_small_pages};
 use crate::watching::informers::{self, CachedObject};
 use crate::watching::watched::LazyObject;
 
@@ -69,7 +69,7 @@ impl Part {
 /// Returns the queries of a hash table in an order that is the same in every process.
 pub(super) fn in_order<'a>(queries: impl IntoIterator<Item = &'a Arc<Query>>) -> Vec<Arc<Query>> {
     let mut queries = Vec::from_iter(queries.into_iter().cloned());
-    queries.sort_by_cached_key(|query| crate::objects::hash(query));
+    queries.sort_by_cached_key(|query| configurator_cluster::objects::hash(query));
     queries
 }
 

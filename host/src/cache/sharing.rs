@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_sinks::kubernetes::metadata;
 use futures::StreamExt as _;
 use kube::Resource as _;
 use kube::api::{ApiResource, ListParams};
@@ -10,7 +11,6 @@ use kube::runtime::watcher::Event;
 
 use super::query::Query;
 use super::{Cache, ReadCache};
-use crate::sinks::kubernetes::metadata;
 use crate::watching::informers::{self, Events, Informer, Listener, Mark, Sharing, Subject};
 use crate::watching::watched::LazyObject;
 

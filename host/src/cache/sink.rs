@@ -13,6 +13,9 @@ use configurator_core::machine::action::Role;
 use configurator_core::request::{Inquiry, ObjectRef, Operation, Request};
 use configurator_core::result::SinkResponse;
 use configurator_core::run::{Attachment, Run};
+use configurator_sinks::kubernetes::Unserved;
+use configurator_sinks::response_budget::MAX_RESPONSE_SIZE;
+use configurator_sinks::{Scope, Sink};
 
 use super::dependencies::Progress;
 use super::fingerprint::Fingerprint;
@@ -21,9 +24,6 @@ use super::writes::Write;
 use super::{Cache, InFlight, ReadCache, is_refusal};
 use crate::cache::unchanged;
 use crate::declaration::permissions::cache::WatchUse;
-use crate::sinks::kubernetes::Unserved;
-use crate::sinks::response_budget::MAX_RESPONSE_SIZE;
-use crate::sinks::{Scope, Sink};
 use crate::telemetry::redaction::Redactor;
 
 /// Answers requests from the cache in their [`Scope`], and passes the others to the sink that it wraps.

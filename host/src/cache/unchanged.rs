@@ -5,13 +5,12 @@
 mod builtin;
 mod custom;
 
+use configurator_cluster::objects::{items, text};
 use configurator_core::field_manager;
 use configurator_core::kubernetes_call::KubernetesCall;
 use configurator_core::request::{KubernetesVerb, ObjectRef, PatchType};
 use configurator_schema::FieldSet;
 use serde_json::Value;
-
-use crate::objects::{items, text};
 
 /// A server-side apply.
 #[derive(Debug, Clone, Copy)]

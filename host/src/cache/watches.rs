@@ -8,12 +8,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::time::Timestamp;
+use configurator_resource::DegradedStatus;
 
 use super::Cache;
 use super::query::{Part, Query};
 use super::view::{Answer, View};
 use crate::declaration::permissions::cache::GrantedWatches;
-use crate::resource::DegradedStatus;
 use crate::watching::informers::{Informer, Listener, Mark, SyncState};
 
 /// The number of watches of a resource in one namespace beyond which the cache watches that namespace. The same number applies to one

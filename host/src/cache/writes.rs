@@ -4,11 +4,13 @@
 
 use std::sync::Arc;
 
+use configurator_cluster::objects::{items, text};
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::loop_guard::TracedWrite;
 use configurator_core::request::{KubernetesRequest, KubernetesVerb, ObjectRef};
 use configurator_core::result::SinkResponse;
+use configurator_sinks::Scope;
 use kube::api::ApiResource;
 use serde_json::Value;
 
@@ -19,8 +21,6 @@ use super::query::{Part, Query};
 use super::view::KnownChange;
 use super::{Cache, InFlight, ReadCache, is_refusal};
 use crate::cache::own_writes::{Loops, Writer};
-use crate::objects::{items, text};
-use crate::sinks::Scope;
 use crate::watching::informers::CachedObject;
 use crate::watching::watched::LazyObject;
 

@@ -3,11 +3,11 @@
 use std::borrow::Cow;
 use std::fmt;
 
+use configurator_cluster::objects::hash;
 use serde::de::{DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
 use super::query::Part;
-use crate::objects::hash;
 
 /// Hashes the status or the content of an object, regardless of the order of its fields and of their escapes.
 pub(super) fn digest_of_part(part: &Part, json: &str) -> u64 {

@@ -2,13 +2,13 @@
 
 use std::fmt::Debug;
 
+use configurator_resource::Stored;
 use futures::StreamExt as _;
 use futures::stream::BoxStream;
 use kube::api::Api;
 use kube::{Client, Resource};
 use serde::de::DeserializeOwned;
 
-use crate::resource::Stored;
 use crate::telemetry::metrics::Duty;
 use crate::watching::informers::updates::{Update, Updates};
 use crate::watching::informers::{Events, Watch, reporting_acceptance, try_map};

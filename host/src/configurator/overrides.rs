@@ -7,13 +7,13 @@ use std::time::Duration;
 
 use configurator_core::ceiling::Ceiling;
 use configurator_core::configurator::Configurator;
+use configurator_resource::machine::{ErrorActionSpec, NodeRetrySpec, StatePlaceSpec, StateSpec};
+use configurator_resource::{
+    self as resource, ConfiguratorSpec, DeletionBySpec, DeletionSpec, EventSpec,
+    InstancePolicySpec, LimitsSpec, RetrySpec,
+};
 
 use crate::declaration::permissions::WatchedResource;
-use crate::resource::machine::{ErrorActionSpec, NodeRetrySpec, StatePlaceSpec, StateSpec};
-use crate::resource::{
-    self, ConfiguratorSpec, DeletionBySpec, DeletionSpec, EventSpec, InstancePolicySpec,
-    LimitsSpec, RetrySpec,
-};
 use crate::rollout::canary::is_rollback;
 
 /// The maximum number of fields that the condition names.

@@ -36,6 +36,8 @@ mod webhooks;
 
 use std::sync::Arc;
 
+use configurator_resource as resource;
+use configurator_tasks::{TaskKind, Tasks};
 use kube::ResourceExt as _;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -57,9 +59,7 @@ use super::status::ObservedState;
 use super::status_reporter::{HostStatuses, StatusReporter};
 use crate::deletion::sweep::{remove_records, retire_records};
 use crate::host_context::HostContext;
-use crate::resource;
 use crate::shards::Shards;
-use crate::tasks::{TaskKind, Tasks};
 use crate::telemetry::events::{HostEvent, Subject};
 use crate::telemetry::metrics::Series;
 use crate::telemetry::observer::Notice;
@@ -73,7 +73,6 @@ use crate::worker::WorkerHandle;
 /// The annotation that requests a retry. When its value changes, the host immediately retries every object that has failed permanently.
 pub const RETRY_ANNOTATION: &str = "configurator.dev/retry";
 /// The annotation with a [`Resend`](crate::worker::Resend) as JSON. The host acts when its value changes.
-#[doc(hidden)]
 pub const RESEND_ANNOTATION: &str = "configurator.dev/resend";
 
 /// The Configurator resource that a reconciler keeps running.

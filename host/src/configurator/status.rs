@@ -7,16 +7,16 @@ mod troubles;
 mod writes;
 
 use configurator_core::time::Timestamp;
+use configurator_resource::{
+    CanaryStatus, ConfiguratorStatus, CountsStatus, DegradedStatus, DelayStatus, FailureStatus,
+    HostCanaryStatus, HostStatus, ModeStatus, RolledBackStatus, RolloutStatus, SecureRandomStatus,
+    StageStatus,
+};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use serde::Serialize;
 
 pub use self::published::{PublishedStatus, Transition, transitions};
 pub use self::writes::{write, write_host};
-use crate::resource::{
-    CanaryStatus, ConfiguratorStatus, CountsStatus, DegradedStatus, DelayStatus, FailureStatus,
-    HostCanaryStatus, HostStatus, ModeStatus, RolledBackStatus, RolloutStatus, SecureRandomStatus,
-    StageStatus,
-};
 use crate::telemetry::report::reason::Reason;
 use crate::telemetry::report::verdicts::to_kubernetes_time;
 pub use crate::telemetry::report::verdicts::{Refusal, conditions};
@@ -50,7 +50,6 @@ pub struct ObservedState {
     /// True if the Configurator is suspended, so that no new runs start.
     pub is_suspended: bool,
     /// True if the running generation has `deletion.everyObject`.
-    #[doc(hidden)]
     pub claims_every_object: bool,
     /// The reason why the newest generation does not run.
     pub refusal: Option<Refusal>,
@@ -59,19 +58,14 @@ pub struct ObservedState {
     /// The digest of the previous module.
     pub previous: Option<String>,
     /// With a rehearsal, the stable revision.
-    #[doc(hidden)]
     pub revision: Option<String>,
     /// With a rehearsal, the previous revision.
-    #[doc(hidden)]
     pub previous_revision: Option<String>,
     /// The rollout in progress, or the last one.
-    #[doc(hidden)]
     pub rollout: Option<Box<RolloutStatus>>,
     /// True if the running generation has a rehearsal or steps.
-    #[doc(hidden)]
     pub has_stages: bool,
     /// The reason and the message, while the stable module does not have both its own and the declared parameters.
-    #[doc(hidden)]
     pub kept_parameters: Option<(&'static str, String)>,
     /// The secure random numbers that the running modules get.
     pub secure_random: Option<SecureRandomStatus>,
@@ -80,10 +74,9 @@ pub struct ObservedState {
     /// The progress of the canary on this host.
     pub local_canary: Option<HostCanaryStatus>,
     /// The reason why this host's objects delay the promotion.
-    pub canary_hold: Option<crate::resource::HostCondition>,
+    pub canary_hold: Option<configurator_resource::HostCondition>,
     /// The condition with which this host says that its objects wait for the promotion.
-    #[doc(hidden)]
-    pub canary_deadlock: Option<crate::resource::HostCondition>,
+    pub canary_deadlock: Option<configurator_resource::HostCondition>,
     /// The canary that was rolled back last.
     pub rolled_back: Option<RolledBackStatus>,
     /// True if a module of the newest generation has `source`. The Configurator is then ready only while the declared code runs.
@@ -99,7 +92,6 @@ pub struct ObservedState {
     /// The reason and the message, while a restart would lose the state key.
     pub key_risk: Option<(&'static str, String)>,
     /// The reason and the message, while a new host could not start from the running revision.
-    #[doc(hidden)]
     pub unstored: Option<(&'static str, String)>,
     /// The worker's latest report.
     pub report: WorkerReport,
@@ -122,7 +114,7 @@ pub struct ObservedState {
     /// True if the Configurator is being deleted.
     pub is_deleting: bool,
     /// The value of `spec.deletion.sets`, while sets hold up the deletion.
-    pub remaining_sets: Option<crate::resource::SetsDeletionSpec>,
+    pub remaining_sets: Option<configurator_resource::SetsDeletionSpec>,
     /// The reason why finalizers remain that the host should remove.
     pub unreleased: Option<String>,
     /// The command that removes the Configurator's finalizers, if it places any.

@@ -3,20 +3,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::objects::describe_error;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
+use configurator_resource::{Configurator, HostStatus};
+use configurator_tasks::clock::SharedClock;
+use configurator_tasks::liveness::Heartbeat;
+use configurator_tasks::{Tasks, in_background};
 use futures::future::BoxFuture;
 use kube::{Client, ResourceExt as _};
 use tokio::sync::watch;
 
 use super::status::{self, ObservedState, PublishedStatus, transitions};
-use crate::clock::SharedClock;
 use crate::host_context::HostContext;
-use crate::objects::describe_error;
-use crate::resource::{Configurator, HostStatus};
 use crate::shards::{ConfiguratorClaim, Shards};
-use crate::tasks::liveness::Heartbeat;
-use crate::tasks::{Tasks, in_background};
 use crate::telemetry::metrics::{Duty, Metrics, Series};
 use crate::watching::mailbox::take_output;
 

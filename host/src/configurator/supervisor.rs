@@ -6,6 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use configurator_core::request::ObjectRef;
+use configurator_resource::flow::{ClusterFlow, Flow};
+use configurator_resource::key_of;
+use configurator_resource::{ClusterConfigurator, Configurator, HostStatus, RolloutStatus, Stored};
+use configurator_tasks::Tasks;
 use futures::future::{BoxFuture, Fuse, FusedFuture as _};
 use futures::{FutureExt as _, StreamExt};
 use kube::{Resource, ResourceExt};
@@ -19,12 +23,8 @@ use crate::declaration::schedule_past;
 use crate::deletion::holders::KINDS_ANNOTATION;
 use crate::deletion::sweep::sweep;
 use crate::host_context::HostContext;
-use crate::resource::flow::{ClusterFlow, Flow};
-use crate::resource::key_of;
-use crate::resource::{ClusterConfigurator, Configurator, HostStatus, RolloutStatus, Stored};
 use crate::rollout::canary::{ROLLBACK_ANNOTATION, ROLLBACK_REVISION_ANNOTATION};
 use crate::shards::changed;
-use crate::tasks::Tasks;
 use crate::telemetry::report::{HostReport, Reporter};
 use crate::watching::informers::updates::{self, Update};
 

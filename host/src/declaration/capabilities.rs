@@ -5,9 +5,9 @@ use configurator_core::capability::{
     SecretstoreRule,
 };
 use configurator_core::request::{ConfigVerb, KubernetesVerb, SecretVerb};
+use configurator_resource::{CapabilitiesSpec, ConfigVerbSpec, KubernetesVerbSpec, SecretVerbSpec};
 
 use super::{DeclarationError, invalid_field};
-use crate::resource::{CapabilitiesSpec, ConfigVerbSpec, KubernetesVerbSpec, SecretVerbSpec};
 
 /// Validates the capabilities of a Configurator or of a host's policy.
 ///

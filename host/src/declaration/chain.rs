@@ -1,10 +1,10 @@
 //! Validates the phases of a chain. A *chain* is a sequence of phases that each run executes in order.
 
 use configurator_core::configurator::{BatchOptions, Phase};
+use configurator_resource::{BatchSpec, ChainPhaseSpec};
 
 use super::handler::handler_ref;
 use super::{DeclarationError, check_count, check_duration, check_name, invalid_field};
-use crate::resource::{BatchSpec, ChainPhaseSpec};
 
 /// Checks `spec.chain.phases`.
 pub(super) fn root_chain(specs: &[ChainPhaseSpec]) -> Result<Vec<Phase>, DeclarationError> {

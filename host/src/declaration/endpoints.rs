@@ -7,12 +7,12 @@ use std::sync::Arc;
 use configurator_core::endpoint::{CaSource, Endpoint, Login, check_base_url, is_reserved_header};
 use configurator_core::partition::is_namespace;
 use configurator_core::request::ObjectRef;
+use configurator_resource::{
+    EndpointCaSpec, EndpointHeaderSpec, EndpointSpec, IdempotencyKeysSpec, SecretReference,
+};
 use http::{HeaderName, Uri};
 
 use super::{DeclarationError, invalid_field, namespace};
-use crate::resource::{
-    EndpointCaSpec, EndpointHeaderSpec, EndpointSpec, IdempotencyKeysSpec, SecretReference,
-};
 
 /// Validates the endpoints of the Configurator `owner`.
 pub(super) fn check(

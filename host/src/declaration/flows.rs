@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use configurator_core::request::ObjectRef;
+use configurator_resource::flow::Flow;
+use configurator_resource::machine::FlowSpec;
 use serde_json::json;
 
 use super::{DeclarationError, check_readable};
-use crate::resource::flow::Flow;
-use crate::resource::machine::FlowSpec;
 
 /// Flows by the names that Configurators use.
 pub type Flows = BTreeMap<String, FlowSpec>;
@@ -79,7 +79,7 @@ impl FlowSet {
     pub(crate) fn named_in(
         &self,
         namespace: &str,
-        spec: &crate::resource::ConfiguratorSpec,
+        spec: &configurator_resource::ConfiguratorSpec,
     ) -> Flows {
         let (mut rest, mut named) = (self.of_namespace(namespace), Flows::new());
         let mut texts = Vec::from_iter(

@@ -4,9 +4,9 @@
 //! would silently use that default for every object.
 
 use configurator_core::endpoint::{Endpoint, FieldPath, Login, ObjectFields};
+use configurator_resource::EndpointSpec;
 
 use super::{DeclarationError, invalid_field};
-use crate::resource::EndpointSpec;
 
 /// Adds the object's fields to an endpoint, and checks that they fill exactly its gaps.
 pub(super) fn check(

@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 
 use configurator_core::document::Document;
 use configurator_core::pipeline::{HandlerRef, MAX_STEPS, PipelineStep};
+use configurator_resource::PipelineStepSpec;
 use serde_json::Value;
 
 use super::{DeclarationError, invalid_field};
-use crate::resource::PipelineStepSpec;
 
 /// Returns the handler or the pipeline, whichever is set. `path` is the path of the pipeline's field.
 pub(super) fn handler_ref(

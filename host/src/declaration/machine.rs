@@ -11,17 +11,17 @@ use configurator_core::configurator::{MachineMode, StateLocation};
 use configurator_core::machine::phase::{
     Check, ErrorCode, Machine, Phase, PhaseKind, Remedy, When,
 };
+use configurator_resource::flow::Flow;
+use configurator_resource::machine::{
+    ErrorActionSpec, ErrorCodeSpec, MachineSpec, ModuleUpgradeSpec, NodeSpec, PhaseSpec,
+    StatePlaceSpec, StateSpec,
+};
 use configurator_schema::cel::Condition;
 
 use self::tree::Trees;
 use super::flows::SharedFlows;
 use super::handler::{handler_ref, parameters};
 use super::{DeclarationError, FlowSet, check_duration, invalid_field};
-use crate::resource::flow::Flow;
-use crate::resource::machine::{
-    ErrorActionSpec, ErrorCodeSpec, MachineSpec, ModuleUpgradeSpec, NodeSpec, PhaseSpec,
-    StatePlaceSpec, StateSpec,
-};
 
 /// The default delay before the host retries a non-fatal failure.
 const REQUEUE_AFTER: Duration = Duration::from_secs(60);

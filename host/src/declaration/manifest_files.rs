@@ -45,7 +45,7 @@ pub fn skip_warnings(folder: &Path, named: &[PathBuf]) -> Vec<String> {
             .any(|path| path.strip_prefix(".").unwrap_or(path).starts_with(relative))
     };
     let mut skipped = entries(folder).unwrap_or_default();
-    skipped.retain(|entry| !crate::modules::chart::is_folder(entry));
+    skipped.retain(|entry| !configurator_modules::chart::is_folder(entry));
     if folder.join("configurator.yaml").is_file() {
         skipped.retain(|entry| !MODULE_FOLDERS.iter().any(|name| entry.ends_with(name)));
     }
@@ -118,8 +118,7 @@ fn seems_to_hold_manifests(path: &Path) -> bool {
 fn mentions_api_version(file: &Path) -> bool {
     file.is_file()
         && load(file).is_ok_and(|bytes| {
-            let text = configurator_yaml::decode(&bytes)
-                .unwrap_or_else(|_| String::from_utf8_lossy(&bytes));
-            text.contains("apiVersion")
+            // A malformed file counts, so that its reader reports it.
+            configurator_yaml::decode(&bytes).map_or(true, |text| text.contains("apiVersion"))
         })
 }

@@ -1,9 +1,9 @@
 //! Checks `spec.module` and `spec.modules`.
 
 use configurator_core::configurator::Configurator;
+use configurator_resource::{ConfiguratorSpec, DeclaredModule, LanguageSpec, SourceSpec};
 
 use super::{DeclarationError, invalid_field};
-use crate::resource::{ConfiguratorSpec, DeclaredModule, LanguageSpec, SourceSpec};
 
 const MAX_MODULES: usize = 16;
 

@@ -6,9 +6,9 @@ use configurator_core::capability::{Capabilities, scope};
 use configurator_core::configurator::Watch;
 use configurator_core::partition::is_namespace;
 use configurator_core::service_account::ServiceAccount;
+use configurator_resource::{ConfiguratorSpec, DeclaredModule, ParametersSourceSpec};
 
 use super::{DeclarationError, invalid_field};
-use crate::resource::{ConfiguratorSpec, DeclaredModule, ParametersSourceSpec};
 
 /// The field with the name of the ServiceAccount.
 const ACCOUNT_PATH: &str = "spec.serviceAccountName";

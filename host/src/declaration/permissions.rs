@@ -15,15 +15,14 @@ use std::fmt;
 use configurator_core::capability::KubernetesRule;
 use configurator_core::configurator::{Configurator, DeletionDetection, StateLocation};
 use configurator_core::request::{KubernetesVerb, ObjectRef};
+use configurator_resource as resource;
+use configurator_resource::command::Command;
+use configurator_resource::flow::{ClusterFlow, Flow};
+use configurator_resource::object_set::ObjectSet;
+use configurator_resource::policy::ConfiguratorPolicy;
 use kube::CustomResourceExt as _;
 use kube::api::ApiResource;
 use kube::discovery::{ApiCapabilities, Scope as KindScope};
-
-use crate::resource;
-use crate::resource::command::Command;
-use crate::resource::flow::{ClusterFlow, Flow};
-use crate::resource::object_set::ObjectSet;
-use crate::resource::policy::ConfiguratorPolicy;
 
 /// The namespace for Events about cluster-scoped objects.
 const CLUSTER_EVENTS_NAMESPACE: &str = "default";
@@ -276,7 +275,6 @@ impl Permissions {
     }
 
     /// Grants the host the permission to find the replicas of a custom kind, for a webhook that covers `scale`.
-    #[doc(hidden)]
     pub fn grant_scale_path(&mut self, configurator: &Configurator, watched: &WatchedResource) {
         let group = &configurator.watch.group;
         if group.contains('.') {
@@ -291,7 +289,6 @@ impl Permissions {
     }
 
     /// Grants the permission to read the object behind a Scale, for a webhook that covers `scale`.
-    #[doc(hidden)]
     pub fn grant_scaled_objects(&mut self, configurator: &Configurator, watched: &WatchedResource) {
         let group = &configurator.watch.group;
         for scope in watched_scopes(configurator, watched) {
@@ -418,7 +415,6 @@ impl Permissions {
     }
 
     /// Grants what the host needs to finish the cleanups of a ledger before the Configurator goes. The host also works without it.
-    #[doc(hidden)]
     pub fn grant_ledger_cleanups(&mut self, configurator: &Configurator) {
         let deletion = &configurator.deletion;
         if deletion.detection == DeletionDetection::Ledger && !deletion.phases.is_empty() {
@@ -456,7 +452,6 @@ impl Permissions {
 
     /// Grants what the host needs to tell why a workload of a set is not ready, and whether its old Pods have ended. The host also works
     /// without it.
-    #[doc(hidden)]
     pub fn grant_pod_causes(&mut self, configurator: &Configurator) {
         let rules = configurator
             .capabilities
@@ -493,7 +488,6 @@ impl Permissions {
     }
 
     /// Grants the permission to write the annotation by which the host recognizes a restored object. The host also works without it.
-    #[doc(hidden)]
     pub fn grant_marks(&mut self, configurator: &Configurator, watched: &WatchedResource) {
         if configurator_core::restore::Keeps::of(configurator).is_some() {
             for scope in watched_scopes(configurator, watched) {
@@ -521,7 +515,6 @@ impl Permissions {
     }
 
     /// Grants read access to the ConfigMaps with a Configurator's source code. Only the Configurator's account needs it.
-    #[doc(hidden)]
     pub fn grant_source_code(&mut self, spec: &resource::ConfiguratorSpec) {
         for map in spec
             .all_modules()
@@ -558,7 +551,6 @@ impl Permissions {
     }
 
     /// Grants read access to the Secrets that watched objects may name for endpoints.
-    #[doc(hidden)]
     pub fn grant_object_secrets(&mut self, configurator: &Configurator, watched: &WatchedResource) {
         if watched.is_namespaced
             && configurator
@@ -591,7 +583,7 @@ impl Permissions {
     }
 
     /// Grants the permissions for a Configurator's watch.
-    pub fn grant_reads(&mut self, configurator: &Configurator, watched: &WatchedResource) {
+    pub(crate) fn grant_reads(&mut self, configurator: &Configurator, watched: &WatchedResource) {
         // Webhooks open no watch. They see as much as one, so a tenant still needs the permission.
         if !configurator.has_runs() && configurator.key.namespace.is_empty() {
             return;

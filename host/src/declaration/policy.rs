@@ -6,6 +6,8 @@ use std::time::Duration;
 use configurator_core::capability::Capabilities;
 use configurator_core::configurator::Configurator;
 use configurator_core::glob;
+use configurator_modules::ModulePolicy;
+use configurator_resource::policy::{ConfiguratorPolicySpec, ModulePolicySpec, PolicyLimitsSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::core::Selector;
 
@@ -14,8 +16,6 @@ use super::{
     DeclarationError, capabilities, check_bytes, check_count, check_duration, format_bytes,
     invalid_field, watch,
 };
-use crate::modules::ModulePolicy;
-use crate::resource::policy::{ConfiguratorPolicySpec, ModulePolicySpec, PolicyLimitsSpec};
 
 /// A validated ConfiguratorPolicy.
 #[derive(Debug, Clone, PartialEq)]
@@ -189,7 +189,7 @@ impl Policy {
 
     /// Returns the capabilities allowed for a Configurator in this namespace.
     #[must_use]
-    pub fn capabilities_in(&self, namespace: &str) -> Arc<Capabilities> {
+    pub(crate) fn capabilities_in(&self, namespace: &str) -> Arc<Capabilities> {
         let every_rule_names_namespaces = |rules: &Capabilities| {
             rules
                 .kubernetes
@@ -213,7 +213,7 @@ impl Policy {
 
     /// Returns whether a Configurator may act as the ServiceAccount with this name.
     #[must_use]
-    pub fn allows_account(&self, name: &str) -> bool {
+    pub(crate) fn allows_account(&self, name: &str) -> bool {
         self.service_accounts
             .iter()
             .any(|pattern| glob::matches(pattern, name))

@@ -4,9 +4,9 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use configurator_core::endpoint::RateLimit;
+use configurator_resource::EndpointRateLimitSpec;
 
 use super::{DeclarationError, invalid_field};
-use crate::resource::EndpointRateLimitSpec;
 
 const PERIODS: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_hours(24);
 

@@ -3,12 +3,12 @@
 use configurator_core::configurator::Schedule;
 use configurator_core::queue::schedule::Calendar;
 use configurator_core::time::Timestamp;
+use configurator_resource::ScheduleSpec;
 use croner::Cron;
 use croner::parser::{CronParser, Seconds};
 use jiff::tz::TimeZone;
 
 use super::{DeclarationError, check_duration, invalid_field};
-use crate::resource::ScheduleSpec;
 
 const CRON_PATH: &str = "spec.watch.schedule.cron";
 const DEADLINE_PATH: &str = "spec.watch.schedule.startingDeadline";
@@ -59,7 +59,7 @@ impl Times {
         let text = text.trim();
         if let Some(interval) = text.strip_prefix("@every ") {
             let interval =
-                crate::resource::duration::required(serde_json::Value::from(interval.trim()))
+                configurator_resource::duration::required(serde_json::Value::from(interval.trim()))
                     .map_err(|error| error.to_string())?;
             let seconds = std::time::Duration::from(interval).as_secs();
             return match interval.is_negative() || seconds == 0 {

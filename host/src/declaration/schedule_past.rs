@@ -13,14 +13,14 @@ use configurator_core::queue::schedule::SchedulePast;
 use configurator_core::records::Family;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
+use configurator_resource::segment_of;
+use configurator_sinks::configstore::{Condition, ConfigStore};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::api::ObjectMeta;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::declaration::schedule::CronCalendar;
-use crate::resource::segment_of;
-use crate::sinks::configstore::{Condition, ConfigStore};
 
 /// The segment below `retained/`. No namespace starts with `_`.
 pub(crate) const SEGMENT: &str = "_schedules";

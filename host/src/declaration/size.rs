@@ -1,8 +1,7 @@
 //! Sizes in bytes, for manifests, settings and flags.
 
+use configurator_resource::size::DESCRIPTION;
 use configurator_schema::quantity::Quantity;
-
-use crate::resource::size::DESCRIPTION;
 
 /// The byte size units, largest first.
 const UNITS: [(&str, u64); 3] = [("Gi", 1 << 30), ("Mi", 1 << 20), ("Ki", 1 << 10)];

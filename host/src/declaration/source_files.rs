@@ -2,15 +2,13 @@
 
 use std::path::Path;
 
+use configurator_resource::{self as resource, LanguageSpec};
 use serde_json::{Map, Value, json};
-
-use crate::resource::{self, LanguageSpec};
 
 /// Replaces each `file: handler.py` of a Configurator with the file's text. `folder` has the manifest. Leaves other objects alone.
 ///
 /// # Errors
 /// Fails if a file is unreadable, empty, or a link out of its folder. The message starts with the path of the field.
-#[doc(hidden)]
 pub fn inline_source_files(manifest: &mut Value, folder: &Path) -> Result<(), String> {
     let is_configurator = resource::is_configurator(manifest);
     let Some(Value::Object(spec)) = manifest.get_mut("spec").filter(|_| is_configurator) else {

@@ -1,10 +1,10 @@
 //! Tests the validation of Configurators.
 
+use configurator_resource as resource;
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 
 use super::{FlowSet, check as declare};
-use crate::resource;
 
 /// Applies `change` to a valid Configurator and checks the validation result. The resource schema would not reject every such change.
 #[track_caller]

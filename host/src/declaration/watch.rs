@@ -6,11 +6,11 @@ use configurator_core::configurator::Watch;
 use configurator_core::handler::WatchEvent;
 use configurator_core::projection::Projection;
 use configurator_core::related::{RelatedKind, Relation};
+use configurator_resource::{EventSpec, RelatedSpec, RelationSpec, WatchSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::core::{GroupVersionKind, Selector};
 
 use super::{DeclarationError, check_duration, invalid_field};
-use crate::resource::{EventSpec, RelatedSpec, RelationSpec, WatchSpec};
 
 /// The shortest `interval` of a related kind. It limits the run rate of a handler that changes a related object in every run.
 const MIN_INTERVAL: Duration = Duration::from_millis(10);

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use configurator_core::configurator::{Configurator, Watch};
+use configurator_resource::webhooks::{
+    AdmissionWebhookSpec, MatchConditionSpec, WebhookOperationSpec, WebhooksSpec,
+};
+use configurator_resource::{ConfiguratorSpec, DeletionBySpec};
 use configurator_schema::cel::MatchCondition;
 use configurator_schema::names::label_key_error;
 
 use super::{DeclarationError, invalid_field};
-use crate::resource::webhooks::{
-    AdmissionWebhookSpec, MatchConditionSpec, WebhookOperationSpec, WebhooksSpec,
-};
-use crate::resource::{ConfiguratorSpec, DeletionBySpec};
 
 /// The names of the match conditions that the host adds.
 pub(crate) const FINALIZER_CONDITION: &str = "not-a-finalizer-removal";

@@ -46,11 +46,15 @@
 //! - `release_all` removes the finalizer without any cleanup.
 //! - For a Namespace that owns a set, the host tracks the same states, but writes nothing.
 
+use configurator_cluster::faults::{fault_of, is_uid_mismatch};
+use configurator_cluster::objects;
+use configurator_cluster::race::Race;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::lifecycle::FinalizerState;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore;
+use configurator_resource::key_of;
 use kube::api::{ApiResource, ObjectMeta, Patch, PatchParams};
 use kube::{Client, ResourceExt};
 use parking_lot::Mutex;
@@ -58,11 +62,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use crate::cache::ReadCache;
-use crate::cluster::faults::{fault_of, is_uid_mismatch};
-use crate::cluster::race::Race;
-use crate::objects;
 use crate::records::part::Part;
-use crate::resource::key_of;
 
 /// The maximum number of attempts for a change that conflicts with another writer.
 const MAX_ATTEMPTS: usize = 10;
@@ -215,15 +215,6 @@ impl Finalizer {
             .open(uid, |state| *state = FinalizerState::RELEASING);
     }
 
-    /// Forgets the matching objects, because another host now manages their finalizers.
-    pub fn forget_objects(&self, is_released: impl Fn(&str) -> bool) {
-        self.states.update_all(|uid, state| {
-            if is_released(uid) {
-                *state = FinalizerState::default();
-            }
-        });
-    }
-
     /// Adds the finalizer if it is missing, and returns whether this call added it. Skips an object that is deleted or being deleted.
     /// `object` is the last observed state, which saves a read if it is still current.
     ///
@@ -332,7 +323,7 @@ impl Finalizer {
     ///
     /// # Errors
     /// Fails if the API is unreachable or rejects a request.
-    pub async fn release_all(&self) -> Result<(), Fault> {
+    pub(crate) async fn release_all(&self) -> Result<(), Fault> {
         for (key, uid) in self.list_holders().await? {
             self.mark_for_release(&uid);
             self.release(&key, &uid).await?;

@@ -5,11 +5,15 @@
 
 use std::collections::{BTreeSet, HashSet};
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects;
 use configurator_core::desired::marks::{CONFIGURATOR, NONCE};
 use configurator_core::fault::Fault;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore;
+use configurator_resource::object_set::ObjectSet;
+use configurator_resource::{self as resource, Configurator, key_of};
 use kube::api::{
     Api, ApiResource, DeleteParams, DynamicObject, ListParams, ObjectMeta, PartialObjectMeta,
 };
@@ -18,10 +22,6 @@ use kube::{Client, ResourceExt as _};
 use serde_json::json;
 
 use super::finalizer::finalizer_name;
-use crate::cluster::faults::fault_of;
-use crate::objects;
-use crate::resource::object_set::ObjectSet;
-use crate::resource::{self, Configurator, key_of};
 use crate::sets::INVENTORY_FINALIZER;
 
 /// The finalizer that delays the deletion of a Configurator until no object has the Configurator's finalizer.
@@ -251,7 +251,6 @@ impl Holder {
     ///
     /// # Errors
     /// Fails if the API is unreachable or refuses the read.
-    #[doc(hidden)]
     pub async fn awaits_restore(
         &self,
         client: &Client,
@@ -270,7 +269,6 @@ impl Holder {
 
     /// Works like [`members`](Self::members), but omits the objects that are gone or belong to someone else by now. Keeps those that it
     /// cannot read.
-    #[doc(hidden)]
     pub async fn remaining_members(&self, client: &Client) -> Vec<String> {
         let mut remaining = Vec::new();
         for member in self.pages.iter().flat_map(|page| &page.spec.members) {

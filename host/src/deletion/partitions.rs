@@ -13,9 +13,9 @@ use configurator_core::partition::succession::{Fate, StoredPartition, Succession
 use configurator_core::records::Family;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
+use configurator_tasks::clock::sleep_until;
 
 use super::retained;
-use crate::clock::sleep_until;
 use crate::host_context::HostContext;
 use crate::records::partitions::held_message;
 use crate::records::partitions::records::{CLOSED, MARK, Records, WARNED_IN, key_of};

@@ -6,20 +6,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects;
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
 use configurator_core::records::Family;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
+use configurator_resource::kind_of;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::Api;
 use kube::api::ListParams;
 
-use crate::cluster::faults::fault_of;
 use crate::declaration::schedule_past;
 use crate::host_context::HostContext;
-use crate::objects;
-use crate::resource::kind_of;
 use crate::sets::kept;
 use crate::shards::{Permit, Shards};
 

@@ -10,25 +10,25 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects;
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
 use configurator_core::records::{AtUninstall, Family};
 use configurator_core::request::ObjectRef;
+use configurator_resource::key_of;
+use configurator_resource::{ClusterConfigurator, Configurator, segment_of};
+use configurator_sinks::configstore::segments_below;
 use kube::ResourceExt as _;
 use kube::api::{ApiResource, ListParams};
 
-use crate::cluster::faults::fault_of;
 use crate::effects::idempotency::Effects;
 use crate::host_context::HostContext;
 use crate::machine::state_records::StateRecords;
-use crate::objects;
 use crate::records::identity::ORIGINS;
 use crate::records::ledger::Ledger;
-use crate::resource::key_of;
-use crate::resource::{ClusterConfigurator, Configurator, segment_of};
 use crate::rollout::last_good::{self, modules::KeptModules};
 use crate::shards::{Permit, Shards};
-use crate::sinks::configstore::segments_below;
 
 /// The owners of state records, and the uids of Configurators.
 #[derive(Default)]

@@ -13,8 +13,7 @@ use configurator_guest::log::LogSink;
 use configurator_guest::module::Module;
 use configurator_guest::report::CallReport;
 use configurator_guest::runtime::{CallProgress, GuestRuntime, Invocation};
-
-use crate::clock::SharedClock;
+use configurator_tasks::clock::SharedClock;
 
 /// The mode in which the host calls handlers.
 #[derive(Debug, Clone, Default)]

@@ -19,17 +19,17 @@ use configurator_core::request::{ObjectRef, Operation, SinkName};
 use configurator_core::result::SinkResponse;
 use configurator_core::retry::{self, Attempts, Decision};
 use configurator_core::service_account::ServiceAccount;
+use configurator_sinks::exchange::Exchange;
+use configurator_sinks::response_budget::ResponseBudget;
+use configurator_sinks::{Scope, Sinks};
+use configurator_tasks::clock::SharedClock;
+use configurator_tasks::{TaskKind, Tasks};
 use parking_lot::{Mutex, MutexGuard};
 
 use self::reports::{Delay, Dropped};
 use self::targets::{Target, Targets};
-use crate::clock::SharedClock;
 use crate::effects::endpoints::pacing::{Admission, Pacer, Sender};
 use crate::shards::RequiredShards;
-use crate::sinks::exchange::Exchange;
-use crate::sinks::response_budget::ResponseBudget;
-use crate::sinks::{Scope, Sinks};
-use crate::tasks::{TaskKind, Tasks};
 use crate::telemetry::events::{HostEvent, Publisher, RunPublisher, Subject};
 use crate::telemetry::metrics::Metrics;
 use crate::telemetry::redaction::Redactor;
@@ -167,12 +167,6 @@ impl DeclarativeRequests {
         for (_, ended) in stale {
             ended.cancelled().await;
         }
-    }
-
-    /// Returns the number of targets with a request in progress.
-    #[must_use]
-    pub fn in_flight(&self) -> usize {
-        self.targets().len()
     }
 
     /// Returns the pacer, which the requests of runs share with declarative ones.

@@ -14,6 +14,11 @@ use configurator_core::request::{ObjectRef, OnError, Operation};
 use configurator_core::result::{RequestResult, SinkResponse};
 use configurator_core::run::{Run, RunMember, UnreadyPlan};
 use configurator_guest::owner::owner_of;
+use configurator_sinks::configstore::Companion;
+use configurator_sinks::exchange::Exchange;
+use configurator_sinks::response_budget::{ResponseReservation, RunResponses};
+use configurator_sinks::{Scope, Sinks};
+use configurator_tasks::clock::SharedClock;
 use futures::StreamExt;
 use parking_lot::Mutex;
 use serde::Deserialize;
@@ -23,7 +28,6 @@ use tracing::Instrument as _;
 use self::declarative::{deleted_owner, may_refuse};
 pub(crate) use self::graph::{GraphPlan, ReadyConditions};
 use crate::cache::ReadCache;
-use crate::clock::SharedClock;
 use crate::effects::declarative::{DeclarativeRequests, status};
 use crate::effects::endpoints::pacing::Admission;
 use crate::effects::idempotency::renewals::{Fallback, Renewals};
@@ -31,10 +35,6 @@ use crate::effects::open_call::OpenCall;
 use crate::effects::slow_servers::{SlowServers, Turns};
 use crate::effects::suspect_requests::{self, SuspectRequests};
 use crate::shards::Permit;
-use crate::sinks::configstore::Companion;
-use crate::sinks::exchange::Exchange;
-use crate::sinks::response_budget::{ResponseReservation, RunResponses};
-use crate::sinks::{Scope, Sinks};
 use crate::telemetry::metrics::Metrics;
 use crate::telemetry::redaction::Redactor;
 
@@ -490,7 +490,7 @@ pub(crate) fn scope_for(run: &Run, object: Option<&RunMember>, request_name: &st
         timeout: None,
         fences: Vec::new(),
         companion: Companion::default(),
-        warnings: crate::sinks::warnings::WarningHandler::default(),
+        warnings: configurator_sinks::warnings::WarningHandler::default(),
         cache: None,
         credentials: None,
         exchange: Exchange::default(),

@@ -30,6 +30,9 @@ use configurator_core::restore::Identity;
 use configurator_core::run::{Run, RunMember};
 use configurator_core::time::Timestamp;
 use configurator_core::trigger::Trigger;
+use configurator_sinks::cipher::Cipher;
+use configurator_sinks::configstore::{ConfigStore, Fence, segments_below};
+use configurator_tasks::clock::SharedClock;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -37,12 +40,9 @@ use serde::{Deserialize, Serialize};
 use self::run_keys::{ChosenKey, StoredKey};
 pub(crate) use self::writes::KeyedPlan;
 use self::writes::WriteRecord;
-use crate::clock::SharedClock;
 use crate::records::identity::Origins;
 use crate::records::part::Part;
 use crate::records::seal::{HostKey, StateKey};
-use crate::sinks::cipher::Cipher;
-use crate::sinks::configstore::{ConfigStore, Fence, segments_below};
 
 /// The prefix of causes and requests in the config store.
 pub(crate) const EFFECTS: &str = Family::Effects.prefix();

@@ -14,14 +14,14 @@ use configurator_core::parking::{
 };
 use configurator_core::request::{Operation, SinkName};
 use configurator_core::result::SinkResponse;
+use configurator_sinks::{Scope, Sink, Sinks};
+use configurator_tasks::Tasks;
+use configurator_tasks::clock::{SharedClock, sleep_until};
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{Notify, watch};
 
-use crate::clock::{SharedClock, sleep_until};
-use crate::sinks::{Scope, Sink, Sinks};
-use crate::tasks::Tasks;
 use crate::telemetry::metrics::Metrics;
 
 /// The availability of the servers, shared by all senders.

@@ -7,10 +7,9 @@
 use std::time::Duration;
 
 use configurator_core::request::SinkName;
+use configurator_sinks::response_budget::RunResponses;
+use configurator_tasks::clock::Clock;
 use tokio::sync::{Semaphore, SemaphorePermit};
-
-use crate::clock::Clock;
-use crate::sinks::response_budget::RunResponses;
 
 /// The number of requests at the start of each plan that are exempt from the limit. An object can be a suspect merely because its last run
 /// failed. The exemption keeps a run with few requests from waiting behind a run with many requests.
@@ -99,10 +98,10 @@ pub(crate) async fn pause(clock: &dyn Clock, elapsed: Duration) {
 
 #[cfg(test)]
 mod tests {
+    use configurator_sinks::response_budget::{MIN_RESPONSE_MEMORY, ResponseBudget};
     use futures::FutureExt as _;
 
     use super::*;
-    use crate::sinks::response_budget::{MIN_RESPONSE_MEMORY, ResponseBudget};
 
     const MIB: u64 = 1 << 20;
     const SINK: SinkName = SinkName::Configstore;

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use configurator_background::memory::available_memory;
 use configurator_background::work::Background;
+use configurator_cluster::{self as cluster, Cluster};
 use configurator_core::backoff::DEFAULT_MAX_RETRY_AFTER;
 use configurator_core::capability::Capabilities;
 use configurator_core::ceiling::Ceiling;
@@ -17,12 +18,27 @@ use configurator_core::request::ObjectRef;
 use configurator_core::request::SinkName;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::{GuestError, GuestRuntime};
+use configurator_modules::{ModuleDirectory, ModuleSource, PanicGuard, PolicyCheckedSource};
+#[cfg(not(feature = "http"))]
+use configurator_sinks::AbsentSink;
+use configurator_sinks::configstore::{
+    ClaimedStore, ConfigStore, ConfigstoreSink, EmbeddedConfigStore,
+};
+use configurator_sinks::extensions::Extensions;
+#[cfg(feature = "http")]
+use configurator_sinks::http::{HttpOptions, HttpSink};
+use configurator_sinks::kubernetes::KubernetesSink;
+use configurator_sinks::response_budget::{RESPONSE_MEMORY, ResponseBudget};
+use configurator_sinks::secretstore::{
+    EmbeddedSecretStore, RandomSecrets, SealingKey, SecretGenerator, SecretStore, SecretstoreSink,
+};
+use configurator_sinks::{Sink, Sinks};
+use configurator_tasks::Tasks;
+use configurator_tasks::clock::{Clock, SharedClock, SystemClock};
 use tokio::sync::{Semaphore, watch};
 
 use super::Host;
 use crate::cache::{CacheBudgets, CachingSink, READ_CACHE_MEMORY};
-use crate::clock::{Clock, SharedClock, SystemClock};
-use crate::cluster::{self, Cluster};
 use crate::declaration::scope::HostScope;
 use crate::effects::call_mode::CallMode;
 use crate::effects::declarative::DeclarativeRequests;
@@ -33,26 +49,12 @@ use crate::host_context::{
     Handlers, HostContext, HostStores, Outputs, Requests, Settings, Volatile,
 };
 use crate::machine::pending::CommandLimits;
-use crate::modules::{ModuleDirectory, ModuleSource, PanicGuard, PolicyCheckedSource};
 use crate::recording::Recorder;
 use crate::records::partitions::PartitionGate;
 use crate::records::partitions::records::Records;
 use crate::records::random_keys::RandomKeys;
 use crate::records::seal::{HostKey, StateKey};
 use crate::shards::{ClaimClient, Sharding, ShardingError, Shards};
-#[cfg(not(feature = "http"))]
-use crate::sinks::AbsentSink;
-use crate::sinks::configstore::{ClaimedStore, ConfigStore, ConfigstoreSink, EmbeddedConfigStore};
-use crate::sinks::extensions::Extensions;
-#[cfg(feature = "http")]
-use crate::sinks::http::{HttpOptions, HttpSink};
-use crate::sinks::kubernetes::KubernetesSink;
-use crate::sinks::response_budget::{RESPONSE_MEMORY, ResponseBudget};
-use crate::sinks::secretstore::{
-    EmbeddedSecretStore, RandomSecrets, SealingKey, SecretGenerator, SecretStore, SecretstoreSink,
-};
-use crate::sinks::{Sink, Sinks};
-use crate::tasks::Tasks;
 use crate::telemetry::events::Publisher;
 use crate::telemetry::metrics::Metrics;
 use crate::telemetry::observer::{NoObserver, RunObserver, SharedObserver};
@@ -78,7 +80,7 @@ pub enum BuildError {
     Guest(#[from] GuestError),
     /// The builder could not create the key for the in-memory secret store.
     #[error(transparent)]
-    Secrets(#[from] crate::sinks::secretstore::KeyError),
+    Secrets(#[from] configurator_sinks::secretstore::KeyError),
     /// The sharding settings are invalid.
     #[error(transparent)]
     Sharding(#[from] ShardingError),
@@ -105,6 +107,7 @@ pub struct HostBuilder {
     sink_decorator: Option<Box<dyn FnOnce(Sinks) -> Sinks + Send>>,
     #[cfg(feature = "http")]
     http: HttpOptions,
+    #[cfg(feature = "http")]
     http_sink: Option<Arc<dyn Sink>>,
     extensions: Extensions,
     modules: Option<Arc<dyn ModuleSource>>,
@@ -134,7 +137,6 @@ pub struct HostBuilder {
     scope: HostScope,
     state_key: Option<StateKey>,
     has_predictable_random: bool,
-    lacks_recovery: bool,
     ignores_restores: bool,
     webhooks: Option<Caller>,
     volatile: Volatile,
@@ -201,6 +203,7 @@ impl HostBuilder {
     }
 
     /// Sets a custom sink for HTTP requests.
+    #[cfg(feature = "http")]
     #[must_use]
     pub fn http_sink(mut self, sink: impl Sink) -> Self {
         self.http_sink = Some(Arc::new(sink));
@@ -271,7 +274,7 @@ impl HostBuilder {
         self
     }
 
-    /// Sets the rule for namespaces that no [`ConfiguratorPolicy`](crate::resource::policy::ConfiguratorPolicy) selects. Default:
+    /// Sets the rule for namespaces that no [`ConfiguratorPolicy`](configurator_resource::policy::ConfiguratorPolicy) selects. Default:
     /// [`DefaultPolicy::Denied`]. Consider [`DefaultPolicy::Allowed`] for an API without RBAC, such as the embedded one.
     #[must_use]
     pub fn default_policy(mut self, default_policy: DefaultPolicy) -> Self {
@@ -294,7 +297,7 @@ impl HostBuilder {
     }
 
     /// Sets the memory budget for responses to runs in progress, in bytes. The minimum is
-    /// [`MIN_RESPONSE_MEMORY`](crate::sinks::response_budget::MIN_RESPONSE_MEMORY). A request waits until memory is available for its
+    /// [`MIN_RESPONSE_MEMORY`](configurator_sinks::response_budget::MIN_RESPONSE_MEMORY). A request waits until memory is available for its
     /// response. Default: an eighth of the process's memory limit.
     #[must_use]
     pub fn response_memory(mut self, bytes: u64) -> Self {
@@ -372,7 +375,6 @@ impl HostBuilder {
     ///
     /// Turn it off only for a throwaway cluster. The host then marks no Namespace, and removes a partition as soon as it sees the deletion of
     /// its Namespace.
-    #[doc(hidden)]
     #[must_use]
     pub fn detect_restores(mut self, detects: bool) -> Self {
         self.ignores_restores = !detects;
@@ -411,7 +413,6 @@ impl HostBuilder {
 
     /// Sets the number that follows the host's name in its Leases, and so decides its shards. Default: a random one, whatever the seed,
     /// because two processes with the same number would both hold a shard. Only a test that must repeat itself sets it.
-    #[doc(hidden)]
     #[must_use]
     pub fn incarnation(mut self, number: u32) -> Self {
         self.incarnation = Some(number);
@@ -437,16 +438,6 @@ impl HostBuilder {
         self
     }
 
-    /// Sets whether the host recovers from failures by itself. Default: true. The simulator turns this off unless a scenario sets `recovery`.
-    ///
-    /// Without recovery, a failed object waits for its next change or resync and loses its requeue, a deletion without a timeout gets one of
-    /// ten minutes, and an outdated status stays outdated.
-    #[must_use]
-    pub fn recovery(mut self, recovers: bool) -> Self {
-        self.lacks_recovery = !recovers;
-        self
-    }
-
     /// Sets the key that seals machine states, and from which handlers get secure random numbers. Default: the key in the secret store
     /// under `configurator.dev/state-key`. The host creates that key if the store has no record of it.
     #[must_use]
@@ -463,7 +454,7 @@ impl HostBuilder {
     }
 
     /// Lets an embedded API call the webhooks of this host's Configurators, instead of those of any earlier host.
-    #[cfg(feature = "test-support")]
+    #[cfg(feature = "apiserver")]
     #[must_use]
     pub fn embedded_webhooks(mut self, server: configurator_apiserver::ApiServer) -> Self {
         self.webhooks = Some(Caller::Embedded(server));
@@ -516,10 +507,6 @@ impl HostBuilder {
         let generator = self
             .secret_generator
             .unwrap_or_else(|| Arc::new(RandomSecrets));
-        #[cfg(feature = "http")]
-        let default_http: Arc<dyn Sink> = Arc::new(HttpSink::new(self.http));
-        #[cfg(not(feature = "http"))]
-        let default_http: Arc<dyn Sink> = Arc::new(AbsentSink(SinkName::Http));
         let guest = match self.guest {
             Some(guest) => guest,
             None => GuestRuntime::new(self.guest_options.unwrap_or_default())?,
@@ -547,19 +534,25 @@ impl HostBuilder {
         let configstore = ConfigstoreSink::new(config_store.clone()).partitions(partitions.clone());
         let secretstore = SecretstoreSink::new(secret_store.clone(), generator.clone())
             .partitions(partitions.clone());
-        let http = self.http_sink.unwrap_or(default_http);
-        let endpoints = crate::effects::endpoints::with_credentials(
-            http.clone(),
-            cluster.client.clone(),
-            self.webhooks.as_ref().and_then(Caller::secret),
-            background.clone(),
-            max_retry_after,
-        );
+        #[cfg(feature = "http")]
+        let (http, endpoints) = {
+            let http = (self.http_sink).unwrap_or_else(|| Arc::new(HttpSink::new(self.http)));
+            let endpoints = crate::effects::endpoints::with_credentials(
+                http.clone(),
+                cluster.client.clone(),
+                self.webhooks.as_ref().and_then(Caller::secret),
+                background.clone(),
+                max_retry_after,
+            );
+            (endpoints.clone().map_or(http, |sink| sink), endpoints)
+        };
+        #[cfg(not(feature = "http"))]
+        let (http, endpoints) = (Arc::new(AbsentSink(SinkName::Http)), None);
         let sinks = Sinks {
             kubernetes: Arc::new(CachingSink(kubernetes.clone())),
             configstore: Arc::new(configstore),
             secretstore: Arc::new(secretstore),
-            http: endpoints.clone().map_or(http, |sink| sink),
+            http,
             extension: Arc::new(self.extensions),
         };
         let sinks = match self.sink_decorator {
@@ -586,7 +579,7 @@ impl HostBuilder {
         let policies = Policies::new(Ceiling::of_host(policy.clone()), default_policy);
         let sinks = policies.enforce(sinks);
         let tasks = Tasks::default();
-        let (publisher, events) = Publisher::attributing(metrics.clone());
+        let (publisher, events) = Publisher::new(metrics.clone());
         let declarative = DeclarativeRequests::new(
             sinks.clone(),
             clock.clone(),
@@ -695,7 +688,6 @@ impl HostBuilder {
             settings: Settings {
                 scope: self.scope,
                 identifies_requests: self.identifies_requests,
-                recovers: !self.lacks_recovery,
                 detects_restores: !self.ignores_restores,
                 max_retry_after,
                 max_status_size: self.max_status_size.unwrap_or(DEFAULT_MAX_STATUS_SIZE),

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use configurator_core::fault::Fault;
 use configurator_core::request::ObjectRef;
+use configurator_sinks::WatchedVersion;
+use configurator_sinks::secretstore::{STATE_KEY, SecretStore};
 
 use crate::host_context::HostContext;
 use crate::records::seal::HostKey;
-use crate::sinks::WatchedVersion;
-use crate::sinks::secretstore::{STATE_KEY, SecretStore};
 use crate::telemetry::events::{HostEvent, Subject};
 
 const INTERVAL: Duration = Duration::from_secs(15);
@@ -125,10 +125,10 @@ fn report(host: &HostContext, finding: &Finding) {
 #[cfg(test)]
 mod tests {
     use configurator_core::document::Document;
+    use configurator_sinks::secretstore::{EmbeddedSecretStore, SealingKey, Secret};
 
     use super::*;
     use crate::records::seal::StateKey;
-    use crate::sinks::secretstore::{EmbeddedSecretStore, SealingKey, Secret};
 
     async fn running_host() -> (Arc<dyn SecretStore>, HostKey, StateKey) {
         let store = Arc::new(EmbeddedSecretStore::memory(&SealingKey::random().unwrap()));

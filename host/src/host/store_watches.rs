@@ -3,7 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::objects;
 use configurator_core::request::ObjectRef;
+use configurator_sinks::StoreWatch;
+use configurator_sinks::kubernetes::metadata;
 use futures::StreamExt as _;
 use futures::future::join_all;
 use k8s_openapi::api::authorization::v1::ResourceAttributes;
@@ -13,9 +16,6 @@ use kube::core::PartialObjectMeta;
 use parking_lot::Mutex;
 
 use crate::host_context::HostContext;
-use crate::objects;
-use crate::sinks::StoreWatch;
-use crate::sinks::kubernetes::metadata;
 use crate::telemetry::events::{HostEvent, Subject};
 use crate::watching::informers::{Watch, reporting_acceptance, try_map};
 

@@ -4,6 +4,8 @@ use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::race::Race;
 use configurator_core::companion::companion_namespace;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
@@ -13,6 +15,13 @@ use configurator_core::machine::tree::RecoverFrom;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore::RESTORE_LABEL;
 use configurator_core::time::Timestamp;
+use configurator_resource::Stored;
+use configurator_resource::command::{
+    Command, CommandPhase, CommandStatus, CommandVerb, ConfiguratorKind, ConfiguratorReference,
+    RequesterStatus,
+};
+use configurator_resource::machine::RecoverFromSpec;
+use configurator_tasks::clock::SharedClock;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
@@ -21,15 +30,6 @@ use kube::{Client, ResourceExt};
 use serde_json::json;
 
 use super::state_store::StateStore;
-use crate::clock::SharedClock;
-use crate::cluster::faults::fault_of;
-use crate::cluster::race::Race;
-use crate::resource::Stored;
-use crate::resource::command::{
-    Command, CommandPhase, CommandStatus, CommandVerb, ConfiguratorKind, ConfiguratorReference,
-    RequesterStatus,
-};
-use crate::resource::machine::RecoverFromSpec;
 use crate::telemetry::metrics::Series;
 use crate::watching::informers::updates::{self, Update, Updates};
 use crate::watching::informers::{Events, WatchError, try_map};
@@ -253,7 +253,7 @@ pub(crate) async fn delete_restored(
             let deleted = api
                 .delete(&command.name_any(), &DeleteParams::default())
                 .await;
-            crate::objects::if_exists(deleted).map_err(failed)?;
+            configurator_cluster::objects::if_exists(deleted).map_err(failed)?;
         }
     }
     Ok(())

@@ -221,7 +221,7 @@ mod tests {
         PendingCommand {
             reference: CommandRef {
                 key: key(uid),
-                verb: crate::resource::command::CommandVerb::Cancel,
+                verb: configurator_resource::command::CommandVerb::Cancel,
                 uid: uid.into(),
                 is_verified: true,
             },

@@ -12,19 +12,19 @@ use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use configurator_cluster::objects;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::Write;
 use configurator_core::machine::memento::Memento;
 use configurator_core::records::{AtUninstall, Family};
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
+use configurator_resource::segment_of;
+use configurator_sinks::configstore::{Condition, ConfigStore, Fence, segments_below};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::objects;
 use crate::records::seal::random;
-use crate::resource::segment_of;
-use crate::sinks::configstore::{Condition, ConfigStore, Fence, segments_below};
 
 const REVISIONS: &str = Family::Revisions.prefix();
 const STATES: &str = Family::States.prefix();

@@ -27,6 +27,8 @@ mod restore;
 
 use std::sync::Arc;
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects;
 use configurator_core::configurator::{Configurator, StateLocation};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
@@ -35,6 +37,7 @@ use configurator_core::machine::phase::Machine;
 use configurator_core::machine::state::State;
 use configurator_core::machine::tree::Node;
 use configurator_core::request::ObjectRef;
+use configurator_sinks::configstore::{ConfigStore, Fence};
 use kube::Client;
 use kube::api::ApiResource;
 use parking_lot::Mutex;
@@ -49,10 +52,7 @@ pub(crate) use self::reseal::RefusedState;
 pub(crate) use self::restore::RestoredState;
 use super::state_records::{Entry, Position, StateRecords};
 use crate::cache::ReadCache;
-use crate::cluster::faults::fault_of;
-use crate::objects;
 use crate::records::seal::HostKey;
-use crate::sinks::configstore::{ConfigStore, Fence};
 
 /// The maximum size of a state in an object or ConfigMap, in bytes.
 const MAX_INLINE_SIZE: usize = 256 * 1024;

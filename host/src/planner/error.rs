@@ -1,8 +1,7 @@
 //! Errors that prevent a preview.
 
+use configurator_cluster::objects;
 use configurator_core::fault::Fault;
-
-use crate::objects;
 
 /// The reason why a preview failed. A run that would fail is not a preview error. See
 /// [`OwnerPreview::errors`](super::OwnerPreview::errors).

@@ -204,7 +204,7 @@ impl MachinePreview<'_> {
         if let Some(message) = missing_handler(&self.start, &entry.handler) {
             return Err(StopReason::failed(message));
         }
-        let (mut run, step) = Run::enter_leaf_as(
+        let (mut run, step) = Run::enter_leaf(
             &self.runner.origins.of(self.owner.uid()),
             self.start.clone(),
             &self.state.phase,

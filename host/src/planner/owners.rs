@@ -1,8 +1,10 @@
 //! Finds the owners of a preview, in the state that the preview assumes.
 
+use configurator_cluster::objects::{self, apply_patch, text};
 use configurator_core::handler::WatchEvent;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
+use configurator_resource::key_of;
 use kube::api::{
     Api, DynamicObject, ListParams, Patch, PatchParams, TypeMeta, ValidationDirective,
 };
@@ -13,8 +15,6 @@ use serde_json::{Value, json};
 use super::PreviewConfigurator;
 use super::{PreviewError, Subject};
 use crate::effects::dry_run::dry_run_client;
-use crate::objects::{self, apply_patch, text};
-use crate::resource::key_of;
 
 const PAGE_SIZE: u32 = 100;
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";

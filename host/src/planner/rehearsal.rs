@@ -5,20 +5,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::impersonation::acting_as;
 use configurator_core::document::Document;
 use configurator_core::handler::WatchEvent;
 use configurator_core::rollout::rehearsal::{Effect, End, Finding, Plan, Summary};
 use configurator_core::run::RunMember;
+use configurator_resource::{EffectSpec, EffectStatus, RehearsalStatus};
 use futures::{StreamExt as _, stream};
 use kube::Client;
 
 use super::owners::{Owner, OwnerFinder};
 use super::runner::{Clients, Runner};
 use super::{PreviewConfigurator, PreviewError};
-use crate::cluster::impersonation::acting_as;
 use crate::effects::dry_run::snapshot_client;
 use crate::host_context::HostContext;
-use crate::resource::{EffectSpec, EffectStatus, RehearsalStatus};
 
 /// The number of objects that the host plans concurrently. Each sends one request at a time.
 const CONCURRENCY: usize = 4;

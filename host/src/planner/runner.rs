@@ -16,6 +16,10 @@ use configurator_core::rollout::rehearsal::{End, Plan};
 use configurator_core::run::{Call, Chain, Run, RunMember, RunStart, Step};
 use configurator_core::time::Timestamp;
 use configurator_guest::log::no_log;
+use configurator_sinks::Sinks;
+use configurator_sinks::configstore::ConfigstoreSink;
+use configurator_sinks::secretstore::SecretstoreSink;
+use configurator_tasks::Tasks;
 use kube::Client;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
@@ -37,11 +41,7 @@ use crate::records::seal::HostKey;
 use crate::restore::Detector;
 use crate::run::steps::run_steps;
 use crate::sets::{InventoryStore, ServedKinds, Sets, Stores};
-use crate::sinks::Sinks;
-use crate::sinks::configstore::ConfigstoreSink;
-use crate::sinks::secretstore::SecretstoreSink;
-use crate::tasks::Tasks;
-use crate::telemetry::events::{HostEvent, Publisher};
+use crate::telemetry::events::{AttributedEvent, Publisher};
 use crate::telemetry::metrics::{Metrics, SetMetrics};
 use crate::watching::watched::LazyObject;
 
@@ -61,7 +61,7 @@ pub(crate) struct Runner<'a> {
     publisher: Publisher,
     /// The time that the handlers see.
     pub(super) now: Timestamp,
-    _events: mpsc::Receiver<HostEvent>,
+    _events: mpsc::Receiver<AttributedEvent>,
 }
 
 /// The clients of a plan.

@@ -11,13 +11,15 @@ mod undo;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use configurator_cluster::impersonation::{acting_as, acting_as_user};
+use configurator_cluster::objects;
+use configurator_resource as resource;
 use futures::future::BoxFuture;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use kube::Client;
 use kube::api::ListParams;
 use tokio::sync::Mutex;
 
-use crate::cluster::impersonation::{acting_as, acting_as_user};
 use crate::configurator::reconciler::preview::load;
 pub use crate::effects::dry_run::change::{Approximation, Change, ChangeAction, FieldChange};
 use crate::host_context::HostContext;
@@ -25,11 +27,8 @@ use crate::planner::PreviewConfigurator;
 pub use crate::planner::error::PreviewError;
 use crate::planner::owners::{Owner, OwnerFinder};
 pub use crate::planner::report::{OwnerPreview, Preview};
-pub use crate::planner::request::{
-    DEFAULT_LIMIT, DEFAULT_TIMEOUT_SECONDS, PreviewRequest, Subject,
-};
+pub use crate::planner::request::{PreviewRequest, Subject};
 use crate::planner::runner::{Clients, Runner};
-use crate::{objects, resource};
 
 /// The number of owners that the host previews concurrently. Each sends one request at a time.
 const CONCURRENCY: usize = 4;

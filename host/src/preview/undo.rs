@@ -2,6 +2,7 @@
 //!
 //! An *undo* restores an earlier revision of a desired set. The *owner* is the watched object that the set belongs to.
 
+use configurator_cluster::objects;
 use configurator_core::desired::history::Undo;
 use configurator_core::desired::marks;
 use configurator_core::handler::WatchEvent;
@@ -10,7 +11,6 @@ use kube::api::{ApiResource, Patch, PatchParams};
 use serde_json::{Value, json};
 
 use super::{ChangeAction, OwnerPreview, PreviewError};
-use crate::objects;
 use crate::planner::owners::Owner;
 use crate::planner::runner::Runner;
 

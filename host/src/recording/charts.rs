@@ -1,5 +1,6 @@
 //! Recognizes the runs of a chart that a recording cannot reproduce, or must not hold.
 
+use configurator_cluster::objects::text;
 use configurator_core::document::Document;
 use configurator_core::handler::HandlerOutput;
 use configurator_core::request::{Operation, SinkName};
@@ -7,7 +8,6 @@ use configurator_core::result::RequestResult;
 use configurator_core::rounds::READ_PREFIX;
 
 use super::RecordedCall;
-use crate::objects::text;
 use crate::telemetry::redaction::results_in;
 
 /// The prefix of the names of releases' records in the secret store.
@@ -58,7 +58,6 @@ impl ReleaseSecrets {
 impl RecordedCall {
     /// Returns whether a chart has received the record of an existing release. The record is one compressed secret, so its placeholder is
     /// meaningless, and so is the output of the repeated call.
-    #[doc(hidden)]
     #[must_use]
     pub fn lacks_release_record(&self) -> bool {
         let rounds = self.input.last.iter();

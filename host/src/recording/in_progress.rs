@@ -10,15 +10,15 @@ use configurator_core::result::RequestResult;
 use configurator_guest::log::no_log;
 use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
+use configurator_tasks::mutex::lock;
 use futures::FutureExt as _;
 
 use super::charts::ReleaseSecrets;
 use super::parts::{self, Part};
 use super::placeholder::{Placeholders, ReplaceError, Replacer};
 use super::recorder::Recorder;
-use super::{RecordedCall, Recording, random_values, recorded_form, result_as_json, stored_result};
+use super::{RecordedCall, Recording, masks, random_values, result_as_json, stored_result};
 use crate::effects::call_mode::CallMode;
-use crate::tasks::mutex::lock;
 
 /// The maximum number of calls per recording. Pipelines can make thousands in one run, and each call keeps its input and output in memory.
 const MAX_CALLS: usize = 128;
@@ -161,11 +161,10 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
         let mut inputs = Vec::new();
         for call in &mut self.calls {
             let mut input = HandlerInput::clone(&call.input);
-            let output = call.result.as_mut();
             let parts = parts::of_input(&mut input)
                 .into_iter()
                 .chain(parts::of_results(&mut call.results))
-                .chain(output.map(parts::of_output).unwrap_or_default());
+                .chain(parts::of_call_result(&mut call.result));
             parts.for_each(|part| self.placeholders.learn(&part));
             inputs.push(input);
         }
@@ -186,7 +185,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
                 || input != *call.input
                 || is_in_result(&replacer, &mut call.result);
             let result = match has_placeholders {
-                false => recorded_form(call.result),
+                false => call.result,
                 true => {
                     // Change the seed, so that a replay cannot reproduce the handler's random values.
                     input.context.seed = replacer.seed(input.context.seed);
@@ -211,6 +210,7 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
             replacer,
             recording,
             waiting,
+            replaced: Ok(()),
         })
     }
 }
@@ -294,6 +294,8 @@ pub(crate) struct EndedRecording<M> {
     replacer: Replacer,
     recording: Recording,
     waiting: VecDeque<(usize, M)>,
+    /// Whether the secrets in the plans of the repeated calls could be replaced.
+    replaced: Result<(), ReplaceError>,
 }
 
 /// A call that the host must repeat with placeholders.
@@ -310,8 +312,11 @@ impl<M: Send + 'static> EndedRecording<M> {
         let (index, module) = self.waiting.pop_front()?;
         let (call, earlier) = self.recording.calls.get_mut(..=index)?.split_last_mut()?;
         if let Some(editor) = repeated_plan_source(earlier, &call.input) {
-            let edit = editor.result.clone().unwrap_or_default();
+            let edit = stored_result(&editor.input, editor.result.clone()).unwrap_or_default();
             call.input.plan = editor.input.plan.clone().map(|plan| plan.edited_by(edit));
+            let mut parts = call.input.plan.iter_mut().flat_map(parts::of_plan);
+            self.replaced =
+                (self.replaced).and(parts.try_for_each(|part| self.replacer.replace(part)));
         }
         Some(RepeatCall {
             index,
@@ -324,7 +329,7 @@ impl<M: Send + 'static> EndedRecording<M> {
     /// Records the result of a repeated call.
     pub(crate) fn set_result(&mut self, index: usize, result: Result<HandlerOutput, CallFault>) {
         if let Some(call) = self.recording.calls.get_mut(index) {
-            call.result = stored_result(&call.input, result);
+            call.result = result;
         }
         super::read_names::follow_repeated_call(
             self.recording.calls.get_mut(index..).unwrap_or_default(),
@@ -332,24 +337,26 @@ impl<M: Send + 'static> EndedRecording<M> {
     }
 
     /// Writes the recording.
-    pub(crate) async fn save(self) {
-        let written = tokio::task::spawn_blocking(move || {
-            let Self {
-                recorder,
-                replacer,
-                mut recording,
-                waiting: _,
-            } = self;
-            if has_secret_names(&replacer, &mut recording.calls) {
+    pub(crate) async fn save(mut self) {
+        let written = tokio::task::spawn_blocking(move || match self.seal() {
+            Ok(()) => self.recorder.save(&self.recording),
+            Err(error) => {
                 let Recording {
                     configurator, run, ..
-                } = &recording;
-                tracing::warn!(%configurator, run, "a run is not recorded: {ReplaceError}");
-                return;
+                } = &self.recording;
+                tracing::warn!(%configurator, run, "a run is not recorded: {error}");
             }
-            recorder.save(&recording);
         });
         let _ = written.await;
+    }
+
+    /// Gives the calls their stored form.
+    fn seal(&mut self) -> Result<(), ReplaceError> {
+        self.replaced?;
+        if has_secret_names(&self.replacer, &mut self.recording.calls) {
+            return Err(ReplaceError);
+        }
+        masks::seal(&mut self.recording.calls)
     }
 }
 
@@ -358,15 +365,8 @@ impl<M: Send + 'static> EndedRecording<M> {
 fn has_secret_names(replacer: &Replacer, calls: &mut [RecordedCall]) -> bool {
     let mut known = BTreeSet::new();
     for call in &mut *calls {
-        if let Ok(output) = &mut call.result {
-            let names = output
-                .pass_through_args
-                .iter()
-                .map(|(name, _)| name.clone());
-            known.extend(names);
-            let parts = parts::of_output(output);
-            known.extend(parts.into_iter().filter_map(name_of).map(str::to_owned));
-        }
+        let parts = parts::of_call_result(&mut call.result);
+        known.extend(parts.into_iter().filter_map(name_of).map(str::to_owned));
     }
     calls.iter_mut().any(|call| {
         let parts = parts::of_input(&mut call.input).into_iter();

@@ -6,10 +6,11 @@ use std::path::{Path, PathBuf};
 
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
+use configurator_resource::segment_of;
 use serde::{Deserialize, Serialize};
 
-use super::{ReadError, Recording};
-use crate::resource::segment_of;
+use super::Recording;
+use super::replay::ReadError;
 
 /// The name of the index file, which has one entry per line.
 pub const INDEX: &str = "index.jsonl";

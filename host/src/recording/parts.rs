@@ -2,10 +2,12 @@
 
 use std::slice;
 
+use configurator_cluster::objects::text;
 use configurator_core::desired::{Content, DesiredEntry, DesiredSet, PipelinePlan};
 use configurator_core::document::Document;
 use configurator_core::handler::{
-    Cause, Context, HandlerInput, HandlerOutput, HandlerState, ResourceObject, WatchedObject,
+    CallFault, Cause, Context, HandlerInput, HandlerOutput, HandlerState, Outcome, ResourceObject,
+    WatchedObject,
 };
 use configurator_core::request::{
     ConfigAppConf, ConfigBasic, ConfigOperation, ConfigResource, ConfigTwoLayers, HttpRequest,
@@ -13,7 +15,6 @@ use configurator_core::request::{
 };
 use configurator_core::result::{HttpResponse, RequestResult, ResultEntry};
 
-use crate::objects::text;
 use crate::telemetry::redaction::is_container_output;
 
 /// A part of a call.
@@ -76,12 +77,7 @@ pub fn of_input(input: &mut HandlerInput) -> Vec<Part<'_>> {
         parts.extend(data.as_mut().map(Part::Document));
         of_result_entries(request_results, &mut parts);
     }
-    if let Some(PipelinePlan { requests, desired }) = plan {
-        of_requests(&mut requests.resource_requests, &mut parts);
-        if let Some(desired) = desired {
-            of_set(desired, &mut parts);
-        }
-    }
+    parts.extend(plan.iter_mut().flat_map(of_plan));
     let Context {
         parameters, cause, ..
     } = context;
@@ -89,6 +85,23 @@ pub fn of_input(input: &mut HandlerInput) -> Vec<Part<'_>> {
     if let Cause::Signal(signal) = cause {
         parts.extend(signal.data.as_mut().map(Part::Document));
     }
+    parts
+}
+
+/// Returns the parts of the plan that a step of a pipeline receives.
+pub fn of_plan(PipelinePlan { requests, desired }: &mut PipelinePlan) -> Vec<Part<'_>> {
+    let mut parts = Vec::new();
+    of_requests(&mut requests.resource_requests, &mut parts);
+    if let Some(desired) = desired {
+        of_set(desired, &mut parts);
+    }
+    parts
+}
+
+/// Returns the parts of the request results in a handler's input.
+pub fn of_answers(input: &mut HandlerInput) -> Vec<Part<'_>> {
+    let mut parts = Vec::new();
+    of_result_entries(&mut input.request_results, &mut parts);
     parts
 }
 
@@ -146,14 +159,68 @@ fn of_result<'p>(result: &'p mut RequestResult, parts: &mut Vec<Part<'p>>) {
     }
 }
 
-/// Returns the parts of a handler's requests and desired set.
+/// Returns the parts of a handler's output or fault.
+pub fn of_call_result(result: &mut Result<HandlerOutput, CallFault>) -> Vec<Part<'_>> {
+    match result {
+        Ok(output) => of_output(output),
+        Err(CallFault::Handler(error)) => vec![Part::Text(&mut error.message)],
+        Err(
+            CallFault::Trap { message }
+            | CallFault::Deadline { message, .. }
+            | CallFault::Memory { message, .. }
+            | CallFault::Stack { message }
+            | CallFault::InvalidOutput { message },
+        ) => vec![Part::Text(message)],
+        Err(
+            CallFault::InputTooLarge { .. }
+            | CallFault::OutputTooLarge { .. }
+            | CallFault::StatusTooLarge { .. }
+            | CallFault::UnknownHandler { .. }
+            | CallFault::Host { .. },
+        ) => Vec::new(),
+    }
+}
+
+/// Returns the parts of a handler's output.
 pub fn of_output(output: &mut HandlerOutput) -> Vec<Part<'_>> {
+    let HandlerOutput {
+        requests,
+        pass_through_args,
+        outcome,
+        statuses,
+        data,
+        events,
+        progress,
+        output,
+        details,
+        desired,
+        reads,
+        next: _,
+        remove_from_plan: _,
+    } = output;
     let mut parts = Vec::new();
-    of_requests(&mut output.requests.resource_requests, &mut parts);
-    of_requests(&mut output.reads, &mut parts);
-    if let Some(desired) = &mut output.desired {
+    of_requests(&mut requests.resource_requests, &mut parts);
+    of_requests(reads, &mut parts);
+    if let Some(desired) = desired {
         of_set(desired, &mut parts);
     }
+    for (name, arg) in pass_through_args {
+        parts.extend([Part::Name(name), Part::Document(arg)]);
+    }
+    if let Outcome::Failed(error) = outcome {
+        parts.push(Part::Text(&mut error.message));
+    }
+    let statuses = statuses.iter_mut().map(|update| &mut update.status);
+    let documents = statuses.chain(data).chain(output).chain(details);
+    parts.extend(documents.map(Part::Document));
+    for event in events {
+        parts.extend([&mut event.reason, &mut event.message].map(Part::Text));
+    }
+    parts.extend(
+        progress
+            .as_mut()
+            .map(|progress| Part::Text(&mut progress.message)),
+    );
     parts
 }
 

@@ -8,7 +8,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use configurator_core::document::Document;
 use hmac::{Hmac, KeyInit as _, Mac as _};
-use serde_json::{Map, Number, Value};
+use serde_json::{Map, Number, Value, json};
 use sha2::Sha256;
 
 use super::parts::Part;
@@ -51,7 +51,10 @@ impl Placeholders {
     }
 
     /// Collects the secrets in responses from the secret store.
-    pub fn learn_responses<'a>(&mut self, responses: impl IntoIterator<Item = &'a Document>) {
+    pub(crate) fn learn_responses<'a>(
+        &mut self,
+        responses: impl IntoIterator<Item = &'a Document>,
+    ) {
         for response in responses {
             if let Some(value) = response.to_value().get("value") {
                 self.collect(value);
@@ -60,7 +63,7 @@ impl Placeholders {
     }
 
     /// Collects the secrets that the redactor of a run has noted.
-    pub fn learn_notes(&mut self, known: &[Document]) {
+    pub(crate) fn learn_notes(&mut self, known: &[Document]) {
         for secret in known.iter().flat_map(noted_secrets) {
             self.collect(&secret.into());
         }
@@ -71,11 +74,14 @@ impl Placeholders {
         match part {
             Part::SecretResponse(response) => self.learn_responses([&**response]),
             Part::Secret(value) => self.collect(&value.to_value()),
-            Part::KubernetesSecret(document) => {
-                if let Value::Object(fields) = document.to_value() {
-                    self.collect_data(&fields);
+            Part::KubernetesSecret(document) => match document.to_value() {
+                Value::Object(fields) => self.collect_data(&fields),
+                Value::Array(patch) => {
+                    let written = patch.iter().filter_map(as_merge_patch);
+                    written.for_each(|(fields, _)| self.collect_data(&fields));
                 }
-            }
+                _ => {}
+            },
             Part::Document(document) if may_be_secret(document) => {
                 self.collect_kubernetes_secrets(&document.to_value());
             }
@@ -288,8 +294,27 @@ impl Placeholders {
         }
     }
 
+    /// Replaces the data in an operation of a Secret's JSON Patch.
+    fn replace_patched(&self, operation: &mut Value) {
+        if let Some((mut fields, pointer)) = as_merge_patch(operation)
+            && let Some(value) = operation.get_mut("value")
+        {
+            self.replace_data(&mut fields);
+            *value = Value::Object(fields)
+                .pointer(&pointer)
+                .cloned()
+                .unwrap_or_default();
+        }
+    }
+
+    /// Forgets the secrets that `other` has too.
+    pub fn forget(&mut self, other: &Self) {
+        self.pairs
+            .retain(|secret, _| !other.pairs.contains_key(secret));
+    }
+
     /// Builds the replacer for the collected secrets.
-    pub fn into_replacer(mut self) -> Replacer {
+    pub(crate) fn into_replacer(mut self) -> Replacer {
         let (secrets, replacements) = std::mem::take(&mut self.pairs).into_iter().unzip();
         Replacer {
             finder: Finder::new(secrets),
@@ -327,10 +352,12 @@ impl Replacer {
                 }
             }),
             Part::Secret(value) => self.rewrite(value, |value| placeholders.replace_all(value)),
-            Part::KubernetesSecret(document) => self.rewrite(document, |value| {
-                if let Value::Object(fields) = value {
-                    placeholders.replace_data(fields);
-                }
+            Part::KubernetesSecret(document) => self.rewrite(document, |value| match value {
+                Value::Object(fields) => placeholders.replace_data(fields),
+                Value::Array(patch) => patch
+                    .iter_mut()
+                    .for_each(|operation| placeholders.replace_patched(operation)),
+                _ => {}
             }),
             Part::Output(output) => self.rewrite(output, |output| {
                 if let Some(binary) = output
@@ -376,7 +403,7 @@ impl Replacer {
 
     /// Returns whether any part of the value contains a secret.
     #[must_use]
-    pub fn has_secret_in_value(&self, value: &Value) -> bool {
+    pub(crate) fn has_secret_in_value(&self, value: &Value) -> bool {
         match value {
             Value::String(text) => self.has_secret(text),
             Value::Number(number) => self.has_secret(number.to_string()),
@@ -492,6 +519,19 @@ fn is_secret(fields: &Map<String, Value>) -> bool {
             .iter()
             .all(|name| fields.contains_key(*name)),
     }
+}
+
+/// Returns the fields that an operation of a JSON Patch names, and the pointer to its value among them.
+fn as_merge_patch(operation: &Value) -> Option<(Map<String, Value>, String)> {
+    let (path, value) = (operation.get("path")?.as_str()?, operation.get("value")?);
+    let (written, pointer) = match Vec::from_iter(path.splitn(4, '/')).as_slice() {
+        [""] => (value.clone(), String::new()),
+        ["", field] => (json!({*field: value}), path.to_owned()),
+        ["", field, _] => (json!({*field: {"key": value}}), format!("/{field}/key")),
+        _ => return None,
+    };
+    let is_data = path.is_empty() || matches!(path.split('/').nth(1), Some("data" | "stringData"));
+    Some((written.as_object().filter(|_| is_data)?.clone(), pointer))
 }
 
 fn data_values<'s>(secret: &'s Map<String, Value>, field: &str) -> impl Iterator<Item = &'s Value> {

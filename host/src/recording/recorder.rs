@@ -9,6 +9,9 @@ use std::time::Duration;
 use configurator_core::run::Run;
 use configurator_core::time::Timestamp;
 use configurator_guest::bytes::ModuleBytes;
+use configurator_resource::segment_of;
+use configurator_tasks::clock::SharedClock;
+use configurator_tasks::mutex::lock;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 
@@ -16,9 +19,6 @@ use super::in_progress::RecordingInProgress;
 use super::random_values::RecentValues;
 use super::ring::Ring;
 use super::{Backlog, IndexEntry, Recording, VERSION};
-use crate::clock::SharedClock;
-use crate::resource::segment_of;
-use crate::tasks::mutex::lock;
 use crate::telemetry::metrics::RecordingMetrics;
 
 /// The default size limit of a folder of recordings: 1 GiB.
@@ -181,6 +181,7 @@ impl Recorder {
                 .collect(),
             calls: Vec::new(),
             end: String::new(),
+            is_masked: true,
         };
         let mut in_progress = RecordingInProgress::new(self.clone(), self.key, recording);
         in_progress.learn(secrets);

@@ -11,8 +11,8 @@ use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
 use serde_json::Value;
 
-use super::{MODULES, RecordedCall, Recording, VERSION, stored_result};
-use crate::compat;
+use super::format_1;
+use super::{MODULES, Recording, VERSION, masks};
 
 /// The maximum size of a recording that the program reads.
 const MAX_BYTES: u64 = 2 << 30;
@@ -113,26 +113,16 @@ impl Recording {
                 "it has version {version}, but this program reads version {VERSION}; use the release that recorded it"
             )));
         }
-        serde_json::from_slice(&text)
-            .or_else(|error| match compat::recordings::upgrade(&text) {
+        let mut recording: Self = serde_json::from_slice(&text)
+            .or_else(|error| match format_1::upgrade(&text) {
                 Some(upgraded) => serde_json::from_slice(&upgraded),
                 None => Err(error),
             })
-            .map_err(|error| failed(format!("it is not a recording: {error}")))
-    }
-
-    /// Repeats the calls of the main module, each with its recorded input and in a fresh instance, and returns those whose output differs.
-    ///
-    /// Exceeding a time, memory or stack limit depends on the hardware, so the replay does not compare such a call. However, if a different
-    /// module exceeds a limit and the recorded module stayed within it, the call counts as a difference.
-    #[must_use]
-    pub fn replay(
-        &self,
-        guest: &GuestRuntime,
-        module: &Arc<Module>,
-        match_mode: MatchMode,
-    ) -> ReplayOutcome {
-        self.replay_calls_of(None, guest, module, match_mode)
+            .map_err(|error| failed(format!("it is not a recording: {error}")))?;
+        if !recording.is_masked {
+            masks::mask(&mut recording.calls).map_err(|error| failed(error.to_string()))?;
+        }
+        Ok(recording)
     }
 
     /// Returns the digest of each module in `spec.modules` that the run called.
@@ -144,42 +134,65 @@ impl Recording {
             .collect()
     }
 
-    /// Works like [`replay`](Self::replay), for the calls whose [module](RecordedCall::module) is `digest`.
+    /// Repeats the calls, each with its recorded input and in a fresh instance, and returns those whose output differs. `match_mode`
+    /// applies to the main module. `steps` has the [other modules](Self::step_modules), and a call without its module is not compared.
+    ///
+    /// Exceeding a time, memory or stack limit depends on the hardware, so the replay does not compare such a call. However, if a different
+    /// module exceeds a limit and the recorded module stayed within it, the call counts as a difference.
     #[must_use]
-    pub fn replay_calls_of(
+    pub fn replay(
         &self,
-        digest: Option<&str>,
         guest: &GuestRuntime,
-        module: &Arc<Module>,
+        main: &Arc<Module>,
         match_mode: MatchMode,
+        steps: &[Arc<Module>],
     ) -> ReplayOutcome {
-        let mut replayed = ReplayOutcome::default();
         let limits = CallLimits {
             instance_calls: 1,
             ..self.limits
         };
-        for (index, recorded) in self
-            .calls
-            .iter()
-            .enumerate()
-            .filter(|(_, call)| call.module.as_deref() == digest)
-        {
-            let RecordedCall {
-                handler,
-                input,
-                result,
-                ..
-            } = recorded;
-            let report = guest.call_blocking(module, handler, input, &limits, no_log());
-            let found = stored_result(input, report.result);
-            let (is_compared, is_same) = match match_mode {
-                MatchMode::Bytes => (
-                    !is_hardware_dependent(result) && !is_hardware_dependent(&found),
-                    *result == found,
-                ),
-                MatchMode::Values => (
+        let mut calls = self.calls.clone();
+        for call in &mut calls {
+            let module = match &call.module {
+                None => Some(main),
+                Some(digest) => steps
+                    .iter()
+                    .find(|step| step.digest().to_string() == *digest),
+            };
+            call.result = match module {
+                Some(module) => {
+                    guest
+                        .call_blocking(module, &call.handler, &call.input, &limits, no_log())
+                        .result
+                }
+                None => Err(CallFault::Host {
+                    message: "the module is missing".into(),
+                }),
+            };
+        }
+        let masked = if self.is_masked {
+            masks::seal(&mut calls)
+        } else {
+            masks::add_digests(&mut calls);
+            masks::mask(&mut calls)
+        };
+        let mut replayed = ReplayOutcome::default();
+        for (index, (recorded, call)) in self.calls.iter().zip(calls).enumerate() {
+            let result = &recorded.result;
+            let found = match masked {
+                Ok(()) => call.result,
+                Err(error) => Err(CallFault::InvalidOutput {
+                    message: error.to_string(),
+                }),
+            };
+            let (is_compared, is_same) = match (match_mode, &recorded.module) {
+                (MatchMode::Values, None) => (
                     !is_hardware_dependent(result),
                     result_as_json(result) == result_as_json(&found),
+                ),
+                _ => (
+                    !is_hardware_dependent(result) && !is_hardware_dependent(&found),
+                    *result == found,
                 ),
             };
             if !is_compared {
@@ -188,8 +201,8 @@ impl Recording {
                 let (recorded, found) = format_pair(result, &found);
                 replayed.differences.push(Difference {
                     call: index,
-                    node: input.context.node.clone(),
-                    handler: handler.clone(),
+                    node: call.input.context.node,
+                    handler: call.handler,
                     recorded,
                     found,
                 });

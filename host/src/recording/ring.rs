@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use configurator_core::time::Timestamp;
 
+use super::format_1;
 use super::index::{INDEX, Index, IndexEntry};
-use crate::compat;
 
 /// The subfolder for modules. No Configurator can have this name.
 pub const MODULES: &str = ".modules";
@@ -50,7 +50,7 @@ impl Ring {
                 .entry(module_path(&folder, digest))
                 .and_modify(|count| *count += 1);
         }
-        entries.retain(|entry| !compat::recordings::is_permanent(&entry.objects, &entry.uids));
+        entries.retain(|entry| !format_1::is_permanent(&entry.objects, &entry.uids));
         let index = fs::metadata(folder.join(INDEX)).map_or(0, |index| index.len());
         Ok(Self {
             size: size_of(&folder)?.saturating_sub(index),
@@ -238,6 +238,7 @@ mod tests {
             uids: Vec::new(),
             calls: Vec::new(),
             end: "succeeded".into(),
+            is_masked: true,
         };
         let text = format!("{:1000}", serde_json::to_string(&recording).unwrap());
         let entry = IndexEntry::of(&recording, format!("c/{second}.json").into(), 1_000);

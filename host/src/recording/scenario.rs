@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use configurator_cluster::objects::text;
 use configurator_core::fault::FaultKind;
 use configurator_core::handler::{ResourceObject, WatchEvent, WatchedObject};
 use configurator_core::partition::Partition;
@@ -13,7 +14,6 @@ use serde_json::{Map, Value, json};
 
 use super::Recording;
 use super::scripts::Scripts;
-use crate::objects::text;
 
 /// The metadata fields that the API sets. A scenario's API sets them again.
 const SERVER_SET_FIELDS: [&str; 6] = [
@@ -99,7 +99,6 @@ impl Recording {
         );
         let mut scenario = json!({
             "description": description,
-            "recovery": true,
             "configurator": configurator,
             "start": self.time,
         });

@@ -1,10 +1,9 @@
 //! Converts the results of commands, logs, reviews and discovery to the scripted responses of a scenario.
 
+use configurator_cluster::objects::text;
 use configurator_core::document::Document;
 use configurator_core::request::{ExecRequest, Inquiry, KubernetesRequest};
 use serde_json::{Value, json};
-
-use crate::objects::text;
 
 /// The fields of a scenario. Responses match by their order, because arguments and tokens may differ in each run.
 #[derive(Default)]

@@ -14,12 +14,12 @@ use configurator_core::layers::Write;
 use configurator_core::lifecycle::LedgerEntry;
 use configurator_core::records::Family;
 use configurator_core::request::ObjectRef;
+use configurator_sinks::configstore::{Condition, ConfigStore, Fence, segments_below};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use crate::records::part::Part;
 use crate::records::seal::random;
-use crate::sinks::configstore::{Condition, ConfigStore, Fence, segments_below};
 
 /// The prefix of records in the config store.
 const PREFIX: &str = Family::Ledger.prefix();
@@ -174,7 +174,7 @@ impl Ledger {
     ///
     /// # Errors
     /// Fails if the store cannot be written.
-    pub async fn remove_all(self, fences: &[Fence]) -> Result<(), Fault> {
+    pub(crate) async fn remove_all(self, fences: &[Fence]) -> Result<(), Fault> {
         self.store
             .write(vec![Write::DeletePrefix(self.prefix)], fences)
             .await
@@ -285,10 +285,13 @@ fn serialize_record(key: &ObjectRef, nonce: u64) -> String {
 mod tests {
     use std::sync::atomic::{AtomicBool, Ordering};
 
-    use super::*;
-    use crate::sinks::configstore::{ConfigTransaction, EmbeddedConfigStore, TransactionOutcome};
     use async_trait::async_trait;
     use configurator_core::fault::FaultKind;
+    use configurator_sinks::configstore::{
+        ConfigTransaction, EmbeddedConfigStore, TransactionOutcome,
+    };
+
+    use super::*;
 
     /// A store that records writes, unless it is set to be unavailable.
     #[derive(Default)]

@@ -11,12 +11,12 @@ use configurator_core::fault::Fault;
 use configurator_core::run::{Call, Run};
 use configurator_core::time::Timestamp;
 use configurator_guest::module::Module;
+use configurator_resource::SecureRandomStatus;
+use configurator_tasks::clock::SharedClock;
 use parking_lot::Mutex;
 use serde_json::json;
 
-use crate::clock::SharedClock;
 use crate::records::seal::{HostKey, StateKey, random};
-use crate::resource::SecureRandomStatus;
 
 /// The time for which a call waits for the state key, before the host checks whether the call needs it.
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
@@ -173,10 +173,12 @@ mod tests {
     use std::future::ready;
 
     use configurator_core::document::Document;
+    use configurator_sinks::secretstore::{
+        EmbeddedSecretStore, STATE_KEY, SealingKey, SecretStore,
+    };
+    use configurator_tasks::clock::SystemClock;
 
     use super::*;
-    use crate::clock::SystemClock;
-    use crate::sinks::secretstore::{EmbeddedSecretStore, STATE_KEY, SealingKey, SecretStore};
 
     fn new_store() -> Arc<dyn SecretStore> {
         Arc::new(EmbeddedSecretStore::memory(&SealingKey::random().unwrap()))

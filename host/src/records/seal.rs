@@ -8,12 +8,11 @@ use std::sync::{Arc, OnceLock};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use configurator_core::fault::{Fault, FaultKind};
+use configurator_sinks::cipher::Cipher;
+use configurator_sinks::secretstore::{STATE_KEY, Secret, SecretStore};
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 use tokio::sync::OnceCell;
-
-use crate::sinks::cipher::Cipher;
-use crate::sinks::secretstore::{STATE_KEY, Secret, SecretStore};
 
 /// The key that seals machine states. All hosts that share objects must use the same key.
 #[derive(Clone)]
@@ -74,7 +73,7 @@ impl StateKey {
     }
 
     /// Returns the seal of these parts, each prefixed with its length. The seal is 43 characters of URL-safe Base64.
-    pub(crate) fn seal(&self, parts: &[&[u8]]) -> String {
+    pub fn seal(&self, parts: &[&[u8]]) -> String {
         URL_SAFE_NO_PAD.encode(self.mac(parts).finalize().into_bytes())
     }
 
@@ -87,7 +86,7 @@ impl StateKey {
     }
 
     /// Returns whether `seal` is valid for these parts. The comparison takes constant time.
-    pub(crate) fn verify(&self, parts: &[&[u8]], seal: &str) -> bool {
+    pub fn verify(&self, parts: &[&[u8]], seal: &str) -> bool {
         URL_SAFE_NO_PAD.decode(seal).is_ok_and(|seal| {
             self.all()
                 .any(|bytes| Self::new(bytes).mac(parts).verify_slice(&seal).is_ok())
@@ -130,12 +129,12 @@ impl Evidence {
 /// # Errors
 /// Fails if the operating system provides no random bytes.
 pub(crate) fn random<const N: usize>() -> Result<[u8; N], Fault> {
-    crate::sinks::random::random()
+    configurator_sinks::random::random()
         .map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))
 }
 
 /// The host's state key, either set by the embedder or read from the secret store.
-pub(crate) struct HostKey {
+pub struct HostKey {
     store: Arc<dyn SecretStore>,
     key: OnceCell<StateKey>,
     is_given: bool,
@@ -144,7 +143,8 @@ pub(crate) struct HostKey {
 }
 
 impl HostKey {
-    pub(crate) fn new(store: Arc<dyn SecretStore>, given: Option<StateKey>) -> Self {
+    /// Creates a key that is `given`, or else comes from the store.
+    pub fn new(store: Arc<dyn SecretStore>, given: Option<StateKey>) -> Self {
         Self {
             store,
             is_given: given.is_some(),
@@ -176,7 +176,7 @@ impl HostKey {
     ///
     /// # Errors
     /// Fails if the secret store is unreachable, or the stored value is not a valid key.
-    pub(crate) async fn get(&self) -> Result<&StateKey, Fault> {
+    pub async fn get(&self) -> Result<&StateKey, Fault> {
         let first = self.key.get_or_try_init(|| self.read()).await?;
         Ok(self.cached().unwrap_or(first))
     }

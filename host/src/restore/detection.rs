@@ -3,11 +3,13 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use configurator_cluster::objects::text;
 use configurator_core::configurator::Configurator;
 use configurator_core::fault::Fault;
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore::{Claim, Identity, Keeps, RESTORE_LABEL, Records, Signs, Verdict};
+use configurator_sinks::configstore::ConfigStore;
 use kube::Client;
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
@@ -16,12 +18,10 @@ use super::unclaimed::{Unclaimed, is_fresh};
 use crate::deletion::finalizer::finalizer_name;
 use crate::effects::idempotency::Effects;
 use crate::machine::state_records::StateRecords;
-use crate::objects::text;
 use crate::records::identity::{Arrivals, Marks, Origins};
 use crate::records::ledger::Ledger;
 use crate::records::seal::HostKey;
 use crate::sets::InventoryStore;
-use crate::sinks::configstore::ConfigStore;
 use crate::watching::watched::LazyObject;
 
 /// The identities under which each name has records.

@@ -10,9 +10,14 @@ mod unclaimed;
 
 use std::sync::Arc;
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects;
 use configurator_core::configurator::Configurator;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::glob;
+use configurator_resource::segment_of;
+use configurator_sinks::configstore::ConfigStore;
+use configurator_sinks::secretstore::SecretStore;
 use futures::TryStreamExt as _;
 use futures::future::{BoxFuture, join_all};
 use kube::Client;
@@ -22,19 +27,15 @@ use kube::discovery::{self, Scope};
 pub(crate) use self::detection::Detector;
 use self::remains::Seen;
 use self::transfer::Transfer;
-use crate::cluster::faults::fault_of;
 use crate::machine::state_store::StateStore;
 use crate::records::identity::Origins;
 use crate::records::partitions::cluster::Clearance;
 use crate::records::seal::{HostKey, StateKey, random};
-use crate::resource::segment_of;
+use crate::reseal;
 use crate::rollout::last_good::AllRecords;
-use crate::sinks::configstore::ConfigStore;
-use crate::sinks::secretstore::SecretStore;
 use crate::store_restore::{Decisions, StoreRestore};
 use crate::watching::informers::{self, Watch};
 use crate::watching::watched::LazyObject;
-use crate::{objects, reseal};
 
 /// The number of objects in transfer at a time.
 const CONCURRENCY: usize = 16;

@@ -2,19 +2,19 @@
 
 use std::collections::{HashMap, HashSet};
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects::{self, text};
 use configurator_core::companion::companion_namespace;
 use configurator_core::fault::Fault;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore::RESTORE_LABEL;
+use configurator_resource::object_set::ObjectSet;
 use futures::TryStreamExt as _;
 use kube::api::ApiResource;
 
 use super::Restore;
 use super::unclaimed::cluster_of;
-use crate::cluster::faults::fault_of;
 use crate::machine::state_records::StateRecords;
-use crate::objects::{self, text};
-use crate::resource::object_set::ObjectSet;
 use crate::watching::informers::{self, Watch};
 use crate::watching::watched::LazyObject;
 

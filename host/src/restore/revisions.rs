@@ -3,10 +3,10 @@
 use configurator_background::work::Background;
 use configurator_core::fault::Fault;
 use configurator_core::restore::RESTORE_LABEL;
+use configurator_resource::Configurator;
 use kube::ResourceExt as _;
 
 use super::{Report, Restore, invalid};
-use crate::resource::Configurator;
 use crate::rollout::canary;
 use crate::rollout::last_good::bytes::StoredBytes;
 use crate::rollout::last_good::{

@@ -1,5 +1,7 @@
 //! Verifies the records of one restored object, and writes them under its current uids.
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects;
 use configurator_core::configurator::DeletionDetection;
 use configurator_core::fault::Fault;
 use configurator_core::glob;
@@ -12,12 +14,10 @@ use serde_json::json;
 
 use super::unclaimed::is_fresh;
 use super::{Detector, Outcome, Restore, invalid, matches};
-use crate::cluster::faults::fault_of;
 use crate::deletion::finalizer::finalizer_name;
 use crate::effects::idempotency::Effects;
 use crate::machine::commands;
 use crate::machine::state_store::{RestoredState, StateStore};
-use crate::objects;
 use crate::records::identity::OriginRecord;
 use crate::records::ledger::Ledger;
 use crate::sets::{RestoredInventory, history_name};

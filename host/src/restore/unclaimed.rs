@@ -4,6 +4,7 @@
 
 use std::collections::HashMap;
 
+use configurator_cluster::faults::fault_of;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::ObjectRef;
 use configurator_core::restore::{Claim, Identity, Signs};
@@ -11,7 +12,6 @@ use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, Client};
 
 use super::Detector;
-use crate::cluster::faults::fault_of;
 
 /// The result of the last search.
 #[derive(Default)]

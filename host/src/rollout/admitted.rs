@@ -3,10 +3,9 @@
 use std::time::Duration;
 
 use configurator_guest::module::Module;
+use configurator_modules::{ModulePolicies, ModuleSource, SourceError};
+use configurator_resource::ModuleSpec;
 use parking_lot::Mutex;
-
-use crate::modules::{ModulePolicies, ModuleSource, SourceError};
-use crate::resource::ModuleSpec;
 
 /// The time that a source gets to show a signature. A tenant may control the registry.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(20);

@@ -6,16 +6,16 @@ use configurator_core::canary::{CanaryPolicy, CanaryProgress, Fraction, RunCount
 use configurator_core::queue::CanaryObjects;
 use configurator_core::time::Timestamp;
 use configurator_guest::module::Module;
+use configurator_resource::{
+    CanaryStatus, Configurator, HostCanaryStatus, HostStatus, RolledBackStatus,
+};
 use kube::ResourceExt as _;
-
-use crate::resource::{CanaryStatus, Configurator, HostCanaryStatus, HostStatus, RolledBackStatus};
 
 /// The annotation that holds the digest of the module that `configurator rollback` restored. That module takes over all objects at once,
 /// regardless of `spec.module.rollout`.
 pub const ROLLBACK_ANNOTATION: &str = "configurator.dev/rollback";
 
 /// The annotation that names the revision of that module, if the Configurator has a rehearsal.
-#[doc(hidden)]
 pub const ROLLBACK_REVISION_ANNOTATION: &str = "configurator.dev/rollback-revision";
 
 /// A canary that handles objects.
@@ -26,15 +26,6 @@ pub struct Canary {
     pub policy: CanaryPolicy,
     /// The start time.
     pub started_at: Timestamp,
-}
-
-/// The outcome of a canary.
-#[derive(Debug, Clone, PartialEq)]
-pub enum CanaryEnd {
-    /// The canary became the stable module.
-    Promote,
-    /// A host rolled back the canary, which no longer handles objects.
-    RollBack(RolledBackStatus),
 }
 
 /// Returns whether `configurator rollback` has pinned the module.
@@ -158,21 +149,6 @@ fn host_progress(canary: &HostCanaryStatus) -> CanaryProgress {
     }
 }
 
-/// Returns the outcome of the canary with this digest, if another host has ended it. A rollback wins over a promotion.
-#[must_use]
-pub fn ended_by(digest: &str, others: &[HostStatus]) -> Option<CanaryEnd> {
-    let rolled_back = others.iter().filter_map(|other| other.rolled_back.as_ref());
-    let mut rolled_back = rolled_back.filter(|rolled_back| rolled_back.digest == digest);
-    if let Some(rolled_back) = rolled_back.next() {
-        return Some(CanaryEnd::RollBack(rolled_back.clone()));
-    }
-    let has_promoted = |other: &HostStatus| other.module_digest.as_deref() == Some(digest);
-    others
-        .iter()
-        .any(has_promoted)
-        .then_some(CanaryEnd::Promote)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -219,36 +195,5 @@ mod tests {
             ..host(None)
         };
         assert_eq!(total_with(&[other, idle]), (7, 2, objects(10, 4)));
-    }
-
-    #[test]
-    fn the_decision_of_one_host_holds_for_the_others() {
-        let promoted = HostStatus {
-            module_digest: Some("new".to_owned()),
-            ..host(None)
-        };
-        let bad = RolledBackStatus {
-            digest: "new".to_owned(),
-            message: "bad".to_owned(),
-            ..RolledBackStatus::default()
-        };
-        let rolled_back = HostStatus {
-            module_digest: Some("old".to_owned()),
-            rolled_back: Some(bad.clone()),
-            ..host(None)
-        };
-        let undecided = HostStatus {
-            module_digest: Some("old".to_owned()),
-            ..host(Some(canary("new", 1)))
-        };
-        let ended = |others: &[&HostStatus]| {
-            let others: Vec<HostStatus> = others.iter().copied().cloned().collect();
-            ended_by("new", &others)
-        };
-        assert_eq!(ended(&[&undecided]), None);
-        assert_eq!(ended(&[&undecided, &promoted]), Some(CanaryEnd::Promote));
-        let both = ended(&[&promoted, &rolled_back]);
-        assert_eq!(both, Some(CanaryEnd::RollBack(bad)));
-        assert_eq!(ended_by("another", &[rolled_back]), None);
     }
 }

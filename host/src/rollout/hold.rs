@@ -2,8 +2,7 @@
 
 use configurator_core::canary::CanaryProgress;
 use configurator_core::canary::health::Hold;
-
-use crate::resource::{HostCanaryStatus, HostCondition, HostStatus};
+use configurator_resource::{HostCanaryStatus, HostCondition, HostStatus};
 
 /// The condition in a host's entry with which it delays the promotion.
 const CANARY_HEALTHY: &str = "CanaryHealthy";

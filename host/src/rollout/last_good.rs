@@ -22,6 +22,8 @@ use configurator_core::last_good::{Reported, Stored};
 use configurator_core::layers::Write;
 use configurator_core::request::ObjectRef;
 pub(crate) use configurator_core::rollout::choice::Doubt;
+use configurator_resource::{ConfiguratorSpec, ConfiguratorStatus, ModuleSpec, RolledBackStatus};
+use configurator_sinks::configstore::{ConfigStore, Fence};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -29,8 +31,6 @@ use self::parameters::KeptParameters;
 use super::version::Identity;
 use crate::declaration::Flows;
 use crate::effects::idempotency::EFFECTS;
-use crate::resource::{ConfiguratorSpec, ConfiguratorStatus, ModuleSpec, RolledBackStatus};
-use crate::sinks::configstore::{ConfigStore, Fence};
 
 const SUFFIX: &str = "/revision/last";
 /// The time after which a load continues without the record.

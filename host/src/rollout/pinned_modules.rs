@@ -9,14 +9,14 @@ use configurator_guest::bytes::ModuleBytes;
 use configurator_guest::module::Module;
 use configurator_guest::owner::owner_of;
 use configurator_guest::runtime::GuestRuntime;
+use configurator_modules::{ModulePolicies, ModuleSource, SourceError};
+use configurator_resource::{Configurator, ModuleSpec};
 use parking_lot::{Mutex, MutexGuard};
 
 use super::admitted::demands_another_signature;
 use crate::effects::call_mode::CallMode;
 use crate::host_context::HostContext;
-use crate::modules::{ModulePolicies, ModuleSource, SourceError};
 use crate::recording::Recorder;
-use crate::resource::{Configurator, ModuleSpec};
 use crate::rollout::last_good::modules::KeptModules;
 use crate::rollout::source_code::history::SourceHistory;
 use crate::tenancy::policies::Policies;

@@ -4,17 +4,17 @@ pub(crate) mod history;
 
 use std::collections::BTreeMap;
 
+use configurator_cluster::objects;
 use configurator_core::request::ObjectRef;
 use configurator_guest::bytes::ModuleBytes;
+use configurator_modules::source_code::{encode_declared, text_in, text_in_manifest};
+use configurator_resource::{ConfiguratorSpec, SourceConfigMapSpec, SourceSpec};
 use futures::future::{BoxFuture, select_all};
 use futures::{FutureExt as _, StreamExt as _};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::{Api, Client};
 use serde_json::Value;
 
-use crate::modules::source_code::{encode_declared, text_in, text_in_manifest};
-use crate::objects;
-use crate::resource::{ConfiguratorSpec, SourceConfigMapSpec, SourceSpec};
 use crate::telemetry::report::reason::Reason;
 use crate::telemetry::report::verdicts::Refusal;
 use crate::watching::informers::Watch;

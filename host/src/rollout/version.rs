@@ -9,9 +9,9 @@ use configurator_core::digest::digest_of;
 use configurator_core::document::Document;
 use configurator_core::module::RunModule;
 use configurator_guest::module::Module;
+use configurator_resource::{Configurator, RolledBackStatus};
 use serde_json::{Map, Value, json};
 
-use crate::resource::{Configurator, RolledBackStatus};
 use crate::telemetry::report::reason::Reason;
 use crate::telemetry::report::verdicts::Refusal;
 

@@ -27,6 +27,7 @@ use configurator_core::run::{
 };
 use configurator_core::time::Timestamp;
 use configurator_guest::module::Module;
+use configurator_sinks::response_budget::{PausedResponses, RunResponses};
 use tokio::sync::mpsc;
 use tracing::Instrument as _;
 
@@ -46,7 +47,6 @@ use crate::run::turn::{Checkpoint, MachineMemory, SetClaim};
 use crate::sets::SetRun;
 use crate::sets::readiness::Readiness;
 use crate::shards::Permit;
-use crate::sinks::response_budget::{PausedResponses, RunResponses};
 use crate::telemetry::redaction::{Redact as _, Redacted, Redactor, Source};
 
 /// The state needed to resume a paused run or machine.

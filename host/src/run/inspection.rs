@@ -6,11 +6,11 @@ use configurator_core::document::Document;
 use configurator_core::plan::Failure;
 use configurator_core::run::{Run, RunStart};
 use configurator_guest::owner::owner_of;
+use configurator_sinks::response_budget::PausedResponses;
 
 use super::driver::RunContext;
 use crate::sets::Unattended;
 use crate::shards::Permit;
-use crate::sinks::response_budget::PausedResponses;
 use crate::telemetry::redaction::{Redactor, Source};
 
 impl RunContext {

@@ -1,5 +1,7 @@
 //! Writes the [renewed](configurator_core::managed_versions) `managedFields` of a watched object.
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects;
 use configurator_core::configurator::Configurator;
 use configurator_core::fault::Fault;
 use configurator_core::run::RunMember;
@@ -8,8 +10,6 @@ use kube::api::{Patch, PatchParams};
 use serde_json::json;
 
 use super::driver::RunContext;
-use crate::cluster::faults::fault_of;
-use crate::objects;
 use crate::shards::Permit;
 
 impl RunContext {

@@ -1,5 +1,8 @@
 //! Puts the [identity mark](configurator_core::restore) on an object that has state.
 
+use configurator_cluster::faults::{fault_of, is_uid_mismatch};
+use configurator_cluster::objects;
+use configurator_cluster::race::Race;
 use configurator_core::configurator::Configurator;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
@@ -7,16 +10,13 @@ use configurator_core::request::ObjectRef;
 use configurator_core::run::RunMember;
 
 use super::driver::RunContext;
-use crate::cluster::faults::{fault_of, is_uid_mismatch};
-use crate::cluster::race::Race;
 use crate::deletion::finalizer::{Finalizer, Placement};
-use crate::objects;
 use crate::records::identity::Marks;
 use crate::shards::Permit;
 use crate::telemetry::events::{HostEvent, Subject};
 
 impl RunContext {
-    /// Marks an object, unless it has its mark. A refusal is only reported, because the roles of earlier releases lack the rule.
+    /// Marks an object, unless it has its mark. A refusal is only reported, because a role may lack the rule, and admission may refuse the write.
     pub(super) async fn mark(
         &self,
         configurator: &Configurator,

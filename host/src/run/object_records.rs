@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use configurator_core::lifecycle::{self, ObjectRecord};
 use configurator_core::run::RunMember;
+use configurator_resource::FailureStatus;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, OwnedSemaphorePermit};
 
@@ -16,7 +17,6 @@ use crate::cache::own_writes::OwnFields;
 use crate::effects::idempotency::ObjectMemory;
 use crate::machine::inbox::Inbox;
 use crate::records::part::{Access, Part};
-use crate::resource::FailureStatus;
 use crate::sets::Unattended;
 use crate::telemetry::metrics::Position;
 

@@ -6,6 +6,9 @@ pub(crate) mod released;
 
 use std::borrow::Cow;
 
+use configurator_cluster::faults::{fault_of, is_uid_mismatch};
+use configurator_cluster::objects;
+use configurator_cluster::race::Race;
 use configurator_core::configurator::Configurator;
 use configurator_core::desired::managed_fields;
 use configurator_core::fault::{Fault, FaultKind};
@@ -19,13 +22,9 @@ use kube::discovery;
 use serde_json::{Value, json};
 
 use super::driver::RunContext;
-
 use super::progress::Progress;
 use crate::cache::unchanged::Apply;
-use crate::cluster::faults::{fault_of, is_uid_mismatch};
-use crate::cluster::race::Race;
 use crate::declaration::permissions::WatchedResource;
-use crate::objects;
 use crate::telemetry::redaction::Redacted;
 
 impl RunContext {

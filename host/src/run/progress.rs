@@ -8,9 +8,9 @@ use configurator_core::plan::Failure;
 use configurator_core::request::ObjectRef;
 use configurator_core::run::{Finish, Pause, RunEnd, RunMember};
 use configurator_core::time::Timestamp;
+use configurator_resource::{Cause, FailureStatus};
 
 use super::driver::RunContext;
-use crate::resource::{Cause, FailureStatus};
 use crate::telemetry::cause;
 use crate::telemetry::events::{HostEvent, Subject};
 use crate::telemetry::metrics::Position;

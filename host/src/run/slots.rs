@@ -8,13 +8,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::queue::Ticket;
+use configurator_tasks::clock::SharedClock;
 use futures::FutureExt as _;
 use futures::future::Shared;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::oneshot;
 
 use super::current_call::CurrentCalls;
-use crate::clock::SharedClock;
 use crate::watching::mailbox::Mailbox;
 
 /// The time after which a call counts as long.
@@ -189,7 +189,7 @@ impl SlotUser {
     }
 
     /// Makes a call. If it takes longer than 20 ms, lends the slot until the call returns. The run then waits for a free slot, unless
-    /// `has_reserve` returns true. A run that holds the memory reserve for [responses](crate::sinks::response_budget) must not wait for
+    /// `has_reserve` returns true. A run that holds the memory reserve for [responses](configurator_sinks::response_budget) must not wait for
     /// runs that wait for that reserve.
     pub(crate) async fn call<T>(
         &self,
@@ -269,11 +269,11 @@ impl Drop for SlotUser {
 mod tests {
     use std::future::{pending, ready};
 
+    use configurator_tasks::clock::SystemClock;
     use futures::future::BoxFuture;
     use tokio::sync::Notify;
 
     use super::*;
-    use crate::clock::SystemClock;
 
     fn slot() -> (Arc<Slot>, Arc<SlotMailbox>) {
         let mailbox = Arc::<SlotMailbox>::default();

@@ -18,13 +18,13 @@ use configurator_core::layers::Write;
 use configurator_core::queue::schedule::SchedulePast;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
+use configurator_sinks::configstore::{Condition, ConfigStore, Fence};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::declaration::schedule_past::DeclaredSchedule;
 use crate::effects::idempotency::EFFECTS;
-use crate::sinks::configstore::{Condition, ConfigStore, Fence};
 
 /// The ticks of one Configurator with a schedule.
 pub(crate) struct TickRecords {

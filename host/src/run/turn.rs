@@ -18,6 +18,7 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::objects;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::handler::WatchEvent;
@@ -52,7 +53,6 @@ use self::upkeep::UPKEEP;
 use crate::machine::awaited::AwaitedObject;
 use crate::machine::inbox::{Inbox, InboxEvent};
 use crate::machine::state_store::{LoadedState, StateHandle, StateStore};
-use crate::objects;
 use crate::rollout::pinned_modules::PinnedModules;
 use crate::run::driver::{PausedWork, RunContext, RunReport, SendingGate};
 use crate::run::slots::Slot;

@@ -6,6 +6,7 @@
 use std::fmt::Display;
 use std::sync::Arc;
 
+use configurator_cluster::objects::text;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::desired::check::CheckedSet;
 use configurator_core::desired::marks::{Marks, SetId};
@@ -19,6 +20,9 @@ use configurator_core::graph::plan::Action;
 use configurator_core::request::ObjectRef;
 use configurator_core::result::SinkResponse;
 use configurator_core::run::Run;
+use configurator_sinks::configstore::Companion;
+use configurator_sinks::response_budget::RunResponses;
+use configurator_tasks::clock::SharedClock;
 use serde_json::Value;
 use tracing::Instrument as _;
 
@@ -38,14 +42,10 @@ use super::requests::{MemberRequests, Target};
 use super::snapshot::{ReadSource, generation};
 use super::stores::{Stores, if_found};
 use super::watched_kinds::WatchedKind;
-use crate::clock::SharedClock;
 use crate::effects::executor::Executor;
 use crate::effects::executor::scope_for;
-use crate::objects::text;
 use crate::records::seal::StateKey;
 use crate::shards::Permit;
-use crate::sinks::configstore::Companion;
-use crate::sinks::response_budget::RunResponses;
 use crate::telemetry::metrics::Metrics;
 use crate::telemetry::redaction::Redactor;
 use crate::watching::watched::without_managed_fields;

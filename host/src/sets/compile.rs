@@ -8,6 +8,7 @@ use configurator_core::desired::check::{Owner, SetRules};
 use configurator_core::fault::Fault;
 use configurator_core::request::group_of;
 use configurator_core::run::{Run, SetRequest};
+use configurator_resource::object_set::SetOwner;
 
 use super::digests::Digests;
 use super::faults::invalid;
@@ -15,7 +16,6 @@ use super::kinds::{KindName, ServedKind, ServedKinds};
 use super::live::CompiledSet;
 use super::permissions;
 use super::transient::{has_transient_dependency, is_transient};
-use crate::resource::object_set::SetOwner;
 
 /// Checks the set that a handler returned, and the permissions that it needs.
 pub(super) async fn compile_set(

@@ -7,6 +7,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects::{self, text};
 use configurator_core::desired::marks;
 use configurator_core::fault::Fault;
 use configurator_core::graph::containers::{
@@ -19,6 +21,7 @@ use configurator_core::layers::Write;
 use configurator_core::records::Family;
 use configurator_core::run::Run;
 use configurator_core::time::Timestamp;
+use configurator_resource::object_set::{ObjectSet, OnDeleteSpec};
 use kube::api::{Api, ListParams};
 use serde_json::Value;
 
@@ -33,9 +36,6 @@ use super::policy::policy_of;
 use super::requests::MemberRequests;
 use super::states::State;
 use super::stores::StoreRequests;
-use crate::cluster::faults::fault_of;
-use crate::objects::{self, text};
-use crate::resource::object_set::{ObjectSet, OnDeleteSpec};
 use crate::shards::Permit;
 
 pub(super) const PREFIX: &str = Family::Retained.prefix();

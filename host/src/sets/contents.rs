@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use configurator_cluster::objects::{self, items, text};
 use configurator_core::desired::marks::PART_OF;
 use configurator_core::graph::containers::{Contents, Fate, is_derived};
 use configurator_core::graph::member::MemberKey;
@@ -11,7 +12,6 @@ use kube::discovery::{Discovery, Scope, verbs};
 use serde_json::Value;
 
 use super::actions::MemberActions;
-use crate::objects::{self, items, text};
 use crate::watching::watched::ORPHAN;
 
 /// The number of objects of one kind that the host lists in addition to the members.

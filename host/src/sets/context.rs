@@ -4,15 +4,15 @@ use std::sync::Arc;
 
 use configurator_background::work::Background;
 use configurator_core::run::Run;
+use configurator_sinks::response_budget::RunResponses;
+use configurator_tasks::clock::SharedClock;
 use kube::Client;
 use kube::api::ApiResource;
 
 use super::registry::Sets;
-use crate::clock::SharedClock;
 use crate::effects::dry_run::Journal;
 use crate::effects::executor::Executor;
 use crate::shards::Permit;
-use crate::sinks::response_budget::RunResponses;
 use crate::telemetry::events::RunPublisher;
 use crate::telemetry::metrics::Metrics;
 use crate::telemetry::redaction::Redactor;

@@ -3,11 +3,13 @@
 //! The status of a Deployment or a DaemonSet stops counting a Pod when its deletion starts, although the Pod may work until its deadline.
 //! The host therefore lists their Pods before it prunes. What it finds expires soon, so that the next plan makes it look again.
 
+use configurator_cluster::faults::fault_of;
 use configurator_core::fault::Fault;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::plan::Action;
 use configurator_core::graph::pods;
 use configurator_core::graph::standing::Drain;
+use configurator_tasks::clock::SharedClock;
 use kube::Client;
 use serde_json::json;
 
@@ -16,8 +18,6 @@ use super::events::SetEvents;
 use super::live::LiveSet;
 use super::planning::Goal;
 use super::workload_pods::{get_workload, visit_pods};
-use crate::clock::SharedClock;
-use crate::cluster::faults::fault_of;
 
 const UNFINISHED: &str = "status.phase!=Succeeded,status.phase!=Failed";
 

@@ -1,5 +1,7 @@
 //! Finds out with dry runs what stands between a member and its entry, because a refusal does not say whose field is at fault.
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects::{WrittenObject, apply_patch};
 use configurator_core::desired::admission::Deviation;
 use configurator_core::desired::hand_edits::{Addition, HandEdits};
 use configurator_core::fault::Fault;
@@ -11,8 +13,6 @@ use serde_json::Value;
 
 use super::requests::{Target, document};
 use super::updates::Update;
-use crate::cluster::faults::fault_of;
-use crate::objects::{WrittenObject, apply_patch};
 
 /// The maximum number of dry runs that narrow down one group of suspects.
 const MAX_DRY_RUNS: usize = 64;

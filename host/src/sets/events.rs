@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use configurator_core::run::{Run, RunMember};
+use configurator_resource::object_set::ObjectSetStatus;
 
 use super::context::SetContext;
 use super::live::LiveSet;
 use super::states::State;
 use crate::effects::dry_run::Journal;
-use crate::resource::object_set::ObjectSetStatus;
 use crate::telemetry::events::{HostEvent, RunPublisher, Subject};
 use crate::telemetry::redaction::Redactor;
 

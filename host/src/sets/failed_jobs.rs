@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use configurator_cluster::objects::{items, text};
 use configurator_core::field;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::time::Timestamp;
@@ -10,7 +11,6 @@ use serde_json::Value;
 
 use super::jobs::is_job;
 use super::live::LiveSet;
-use crate::objects::{items, text};
 
 /// The most by which the clock of the cluster may be ahead of the host's.
 const CLOCK_SKEW: Duration = Duration::from_mins(1);

@@ -2,9 +2,9 @@
 
 use configurator_core::fault::Fault;
 use configurator_core::graph::observation::Health;
+use configurator_resource::Cause;
 
 use super::states::{MemberState, State};
-use crate::resource::Cause;
 
 /// The reason why no handler maintains a set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

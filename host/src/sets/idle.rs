@@ -15,6 +15,7 @@ use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{Health, MemberOwner, Presence, PresentMember};
 use configurator_core::time::Timestamp;
+use configurator_tasks::clock::SharedClock;
 use serde_json::Value;
 
 use super::corrections::Corrections;
@@ -23,7 +24,6 @@ use super::live::{CompiledSet, Conditions, LiveSet};
 use super::registry::{MemberObservation, Sets};
 use super::snapshot::{MemberSnapshot, ReadSource, content_hash, is_known};
 use super::watched_kinds::WatchedKind;
-use crate::clock::SharedClock;
 use crate::telemetry::metrics::{IdleGuard, SetMetrics};
 
 /// The longest time between two searches for idle sets.

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use configurator_cluster::objects::text;
 use configurator_core::projection::Projection;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::applied::keyed_hash;
-use crate::objects::text;
 use crate::records::seal::StateKey;
 
 /// The FNV-1a hash of a path. Inventories store it, so its steps must never change.

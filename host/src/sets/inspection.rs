@@ -13,6 +13,9 @@ use configurator_core::graph::observation::{Health, Presence};
 use configurator_core::graph::plan::Action;
 use configurator_core::graph::standing::Rollout;
 use configurator_core::run::{Run, RunMember};
+use configurator_resource::Cause;
+use configurator_resource::object_set::{MemberStatus, ObjectSetStatus};
+use configurator_tasks::clock::SharedClock;
 use futures::{StreamExt as _, stream};
 
 use super::actions::{ActionOutcome, MemberActions, PreparedAction};
@@ -28,9 +31,6 @@ use super::storage::SetStorage;
 use super::subscription::watch_members;
 use super::waits::Waits;
 use super::{permissions, status};
-use crate::clock::SharedClock;
-use crate::resource::Cause;
-use crate::resource::object_set::{MemberStatus, ObjectSetStatus};
 use crate::telemetry::metrics::MemberCounts;
 
 /// The members that the host cannot read or watch.

@@ -2,6 +2,8 @@
 
 use std::collections::HashMap;
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects;
 use configurator_core::desired::DesiredEntry;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::MemberKey;
@@ -14,8 +16,6 @@ use parking_lot::Mutex;
 use serde_json::Value;
 
 use super::live::object_of;
-use crate::cluster::faults::fault_of;
-use crate::objects;
 
 /// A kind as the API serves it.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]

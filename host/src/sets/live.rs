@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
+use configurator_cluster::objects::text;
 use configurator_core::desired::check::CheckedSet;
 use configurator_core::desired::helm_marks;
 use configurator_core::desired::marks::{self, SetId};
@@ -24,6 +25,7 @@ use configurator_core::graph::standing::Rollout;
 use configurator_core::request::Readiness;
 use configurator_core::retry::Attempts;
 use configurator_core::time::Timestamp;
+use configurator_resource::Cause;
 use configurator_schema::cel::Condition;
 use serde_json::Value;
 
@@ -41,9 +43,7 @@ use super::surroundings::Surroundings;
 use super::transient::{is_gate, is_over};
 use super::waits::Wait;
 use crate::effects::readiness::ReadyWhen;
-use crate::objects::text;
 use crate::records::seal::StateKey;
-use crate::resource::Cause;
 use crate::telemetry::redaction::Redactor;
 
 /// The inventory of a set, the observed state of its members, and the entries that a handler last returned.

@@ -7,12 +7,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use configurator_cluster::objects::text;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::Presence;
 use configurator_core::request::ObjectRef;
 use configurator_core::run::Run;
+use configurator_tasks::clock::SharedClock;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
@@ -25,8 +27,6 @@ use super::requests::MemberRequests;
 use super::snapshot::ReadSource;
 use super::subscription::watch_members;
 use super::watched_kinds::WatchedKind;
-use crate::clock::SharedClock;
-use crate::objects::text;
 use crate::watching::informers::updates::Update;
 use crate::watching::informers::{Budget, CachedObject, Store};
 use crate::watching::watched::LazyObject;

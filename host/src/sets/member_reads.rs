@@ -2,6 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
+use configurator_cluster::objects::{items, text};
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::field_manager::finalizer_of;
@@ -16,6 +17,7 @@ use configurator_core::result::{RequestResult, ResultEntry};
 use configurator_core::rounds::member_of;
 use configurator_core::run::member_reads::Targets;
 use configurator_core::run::{Run, RunMember, SetRequest};
+use configurator_tasks::clock::SharedClock;
 use serde_json::Value;
 
 use super::abandonment::reason_of;
@@ -31,8 +33,6 @@ use super::owner::inventory_owner;
 use super::registry::Sets;
 use super::requests::MemberRequests;
 use super::storage::SetStorage;
-use crate::clock::SharedClock;
-use crate::objects::{items, text};
 
 /// A plan with the results of its reads of members.
 pub(crate) struct AnsweredReads {

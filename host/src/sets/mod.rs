@@ -134,7 +134,7 @@ fn ignored_paths(entry: &DesiredEntry) -> Projection {
 }
 
 /// Returns whether the policy `DoNotTerminate` holds up the deletion of a set's owner.
-pub(crate) fn refuses_termination(set: &crate::resource::object_set::ObjectSet) -> bool {
+pub(crate) fn refuses_termination(set: &configurator_resource::object_set::ObjectSet) -> bool {
     set.status.as_ref().and_then(states::State::of) == Some(states::State::Kept)
 }
 

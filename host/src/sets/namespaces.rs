@@ -4,20 +4,20 @@
 
 use std::collections::BTreeSet;
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects;
 use configurator_core::companion::CLUSTER_NAMESPACE;
 use configurator_core::desired::marks;
 use configurator_core::fault::Fault;
 use configurator_core::graph::plan::Action;
 use configurator_core::request::ObjectRef;
+use configurator_resource::object_set::ObjectSet;
 use kube::api::{Api, ListParams};
 use serde_json::Value;
 
 use super::live::LiveSet;
 use super::pre_terminate::PreTerminate;
 use super::registry::Sets;
-use crate::cluster::faults::fault_of;
-use crate::objects;
-use crate::resource::object_set::ObjectSet;
 
 impl Sets {
     /// Returns the name and the uid of each Namespace that has an inventory of the Configurator with this uid. A restored inventory names

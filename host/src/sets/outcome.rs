@@ -12,9 +12,9 @@ use configurator_core::graph::members::Members;
 use configurator_core::graph::plan::{EntryState, Plan, SetState};
 use configurator_core::graph::removal::RemovalState;
 use configurator_core::time::Timestamp;
+use configurator_resource::object_set::ObjectSetStatus;
 
 use super::status;
-use crate::resource::object_set::ObjectSetStatus;
 use crate::telemetry::metrics::MemberCounts;
 
 /// The maximum number of failed entries that a message names.

@@ -1,8 +1,11 @@
 //! Identifies and reads the owner of a set.
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects;
 use configurator_core::fault::Fault;
 use configurator_core::request::api_version;
 use configurator_core::run::{Run, RunMember};
+use configurator_resource::object_set::SetOwner;
 use kube::Client;
 use kube::api::{ApiResource, DynamicObject};
 use serde::Deserialize;
@@ -10,9 +13,6 @@ use serde_json::{Value, json};
 
 use super::context::SetContext;
 use super::registry::Sets;
-use crate::cluster::faults::fault_of;
-use crate::objects;
-use crate::resource::object_set::SetOwner;
 
 /// The reader of the current state of an owner, which may be newer than the one that the run has.
 pub(super) struct OwnerReader<'a> {

@@ -9,6 +9,7 @@ use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::fmt::Write as _;
 
+use configurator_cluster::objects::text;
 use configurator_core::desired::DesiredEntry;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
@@ -22,7 +23,6 @@ use super::kinds::{KindName, ServedKind, ServedKinds};
 use super::live::{CompiledSet, object_of};
 use super::requests::MemberRequests;
 use super::stores::StoreRequests;
-use crate::objects::text;
 
 /// The verbs that no rule grants, by subject.
 type MissingVerbs = BTreeMap<Subject, BTreeSet<&'static str>>;

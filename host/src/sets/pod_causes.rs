@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::objects::{self, text};
 use configurator_core::graph::Graph;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{Health, Presence};
@@ -14,6 +15,7 @@ use configurator_core::graph::plan::{EntryState, Plan};
 use configurator_core::graph::pod_cause::{self, Finding};
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
+use configurator_tasks::clock::{SharedClock, sleep_until};
 use futures::{Stream, StreamExt as _, stream};
 use k8s_openapi::api::core::v1::Event;
 use kube::Client;
@@ -25,8 +27,6 @@ use tokio::sync::Notify;
 use super::live::LiveSet;
 use super::registry::Sets;
 use super::workload_pods::{get_workload, shows_pods, visit_pods};
-use crate::clock::{SharedClock, sleep_until};
-use crate::objects::{self, text};
 
 /// The time for which a member waits before the first look. The pauses then grow to [`MAX_PAUSE`].
 const PATIENCE: Duration = Duration::from_secs(10);

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::objects::text;
 use configurator_core::desired::last_word::Authority;
 use configurator_core::desired::marks;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
@@ -19,6 +20,9 @@ use configurator_core::plan::{
 use configurator_core::request::{OnError, Operation, Readiness, Request};
 use configurator_core::result::RequestResult;
 use configurator_core::run::Run;
+use configurator_resource::object_set::SentRequest;
+use configurator_sinks::cipher::Cipher;
+use configurator_sinks::response_budget::RunResponses;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -36,12 +40,8 @@ use crate::effects::dry_run::Journal;
 use crate::effects::endpoints::pacing::Admission;
 use crate::effects::executor::{Executor, IdempotencyKeys, SendContext};
 use crate::effects::readiness::ReadyWhen;
-use crate::objects::text;
 use crate::records::seal::StateKey;
-use crate::resource::object_set::SentRequest;
 use crate::shards::Permit;
-use crate::sinks::cipher::Cipher;
-use crate::sinks::response_budget::RunResponses;
 use crate::telemetry::redaction::{Reach, Redactor};
 
 /// The maximum size of one set's requests, in bytes. The host stores them in the set's `ObjectSet`.

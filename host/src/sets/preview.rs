@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 
+use configurator_cluster::objects::text;
 use configurator_core::fault::Fault;
 use configurator_core::graph::entry::OnExisting;
 use configurator_core::graph::member::MemberKey;
@@ -22,7 +23,6 @@ use super::states::State;
 use super::transient::is_transient;
 use crate::effects::dry_run::change::ChangeAction;
 use crate::effects::dry_run::{Journal, Target};
-use crate::objects::text;
 
 /// An attempt that records its actions and waits in a journal.
 pub(super) struct PreviewAttempt<'a> {

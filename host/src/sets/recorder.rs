@@ -11,6 +11,7 @@ use configurator_core::plan::Failure;
 use configurator_core::retry::{self, Decision};
 use configurator_core::run::Run;
 use configurator_core::time::Timestamp;
+use configurator_tasks::clock::SharedClock;
 
 use super::actions::{ActionOutcome, object_in};
 use super::containers::{hold_container, keep_container};
@@ -20,7 +21,6 @@ use super::events::SetEvents;
 use super::live::LiveSet;
 use super::refusals::Refusal;
 use super::snapshot::ReadSource;
-use crate::clock::SharedClock;
 use crate::telemetry::cause::canary::is_conclusive;
 use crate::telemetry::redaction::Redactor;
 

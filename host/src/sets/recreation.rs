@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects::{WrittenObject, items};
 use configurator_core::desired::ownership::omits_replicas;
 use configurator_core::desired::replacement::{Purpose, Successor};
 use configurator_core::document::Document;
@@ -19,8 +21,6 @@ use super::kinds::ServedKind;
 use super::refusals::{has_several_causes, rehearsal};
 use super::requests::{Target, document};
 use super::updates::Update;
-use crate::cluster::faults::fault_of;
-use crate::objects::{WrittenObject, items};
 
 const TEMPLATE_CIPHER: &[u8] = b"inherited template";
 

@@ -1,11 +1,11 @@
 //! Turns the refusals of an API server into types, and explains them. Kubernetes gives these distinctions only in its messages.
 
+use configurator_cluster::faults::is_immutable;
+use configurator_cluster::race::Race;
 use configurator_core::desired::replacement::Rehearsal;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::MemberKey;
 
-use crate::cluster::faults::is_immutable;
-use crate::cluster::race::Race;
 use crate::declaration::permissions::delegation;
 use crate::effects::phrases::{FIELD_CONFLICT, NO_DRY_RUN};
 

@@ -3,6 +3,7 @@
 //! An apply removes only the fields that nobody else owns, and admission may undo any write. A plan would repeat such a step at once, so a
 //! step that has no effect is a fault, which backs off.
 
+use configurator_cluster::objects::text;
 use configurator_core::desired::marks::{self, PRUNING, RESERVED};
 use configurator_core::desired::owner_ties;
 use configurator_core::fault::{Fault, FaultKind};
@@ -14,7 +15,6 @@ use super::applied::keyed_hash;
 use super::kinds::ServedKind;
 use super::requests::MemberRequests;
 use super::snapshot::ReadSource;
-use crate::objects::text;
 
 /// The reason why a member leaves its set, and stays in the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

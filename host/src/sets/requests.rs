@@ -3,6 +3,7 @@
 //! A *member* is an object, key or secret that belongs to a desired set. An *entry* describes one member. *Marks* are the labels and
 //! annotations that tie an object to its set.
 
+use configurator_cluster::objects::text;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::desired::marks::{self, Marks, PRUNING};
 use configurator_core::desired::released::{self, Releaser};
@@ -21,7 +22,6 @@ use serde_json::{Value, json};
 
 use super::kinds::ServedKind;
 use super::live::object_of;
-use crate::objects::text;
 
 /// A version that no object has. An apply with this version creates the object, or fails with a conflict if the object exists.
 const NO_VERSION: &str = "18446744073709551615";

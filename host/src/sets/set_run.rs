@@ -116,12 +116,7 @@ impl<'a> SetRun<'a> {
         match outcome {
             AttemptEnd::Failed(_) => set.forget_failures(),
             // The awaited members may need one that has failed.
-            AttemptEnd::Waiting(None)
-                if self.context.run.configurator().retry.recovers
-                    && set.first_failure().is_some() =>
-            {
-                set.forget_failures()
-            }
+            AttemptEnd::Waiting(None) if set.first_failure().is_some() => set.forget_failures(),
             AttemptEnd::Waiting(_) | AttemptEnd::Complete => {}
         }
         let now = self.context.clock.now();

@@ -4,11 +4,10 @@
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
+use configurator_cluster::objects::{hash, text};
 use configurator_core::desired::marks;
 use configurator_core::field;
 use serde_json::Value;
-
-use crate::objects::{hash, text};
 
 /// The data that the host keeps about the last read version of an object.
 pub(super) struct MemberSnapshot {

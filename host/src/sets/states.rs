@@ -67,7 +67,7 @@ states! {
 }
 
 impl State {
-    pub(super) fn of(status: &crate::resource::object_set::ObjectSetStatus) -> Option<Self> {
+    pub(super) fn of(status: &configurator_resource::object_set::ObjectSetStatus) -> Option<Self> {
         Self::parse(&status.state)
     }
 }

@@ -14,12 +14,12 @@ use configurator_core::graph::members::Members;
 use configurator_core::graph::plan::{EntryState, Plan, SetState};
 use configurator_core::graph::removal::RemovalState;
 use configurator_core::time::Timestamp;
-
-use super::states::{MemberState, State};
-use crate::resource::Cause;
-use crate::resource::object_set::{
+use configurator_resource::Cause;
+use configurator_resource::object_set::{
     MAX_LISTED_MEMBERS, MemberCause, MemberStatus, ObjectSetStatus, SetCondition, SetOwner,
 };
+
+use super::states::{MemberState, State};
 use crate::telemetry::metrics::{MemberCounts, SetCounts};
 use crate::telemetry::redaction::{Reach, Redact, Redactor};
 use crate::telemetry::report::verdicts::conditions::READY;

@@ -6,14 +6,14 @@ use std::sync::Arc;
 use configurator_core::fault::Fault;
 use configurator_core::graph::member::Inventory;
 use configurator_core::graph::members::Members;
+use configurator_resource::object_set::{ObjectSetStatus, SetOwner};
+use configurator_tasks::clock::SharedClock;
 
 use super::context::SetContext;
 use super::inventory::{LoadError, LoadedInventory};
 use super::live::LiveSet;
 use super::registry::Sets;
 use super::status;
-use crate::clock::SharedClock;
-use crate::resource::object_set::{ObjectSetStatus, SetOwner};
 use crate::shards::Permit;
 use crate::telemetry::metrics::MemberCounts;
 use crate::telemetry::redaction::Redactor;

@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use configurator_cluster::objects::text;
 use configurator_core::glob;
 use configurator_core::graph::health::is_silent;
 use configurator_core::request::{ObjectRef, group_of};
+use configurator_resource::{Configurator, WatchSpec};
 use kube::core::{Selector, SelectorExt as _};
 use serde::Deserialize as _;
 use serde_json::Value;
 use tokio::sync::watch;
 
-use crate::objects::text;
-use crate::resource::{Configurator, WatchSpec};
 use crate::tenancy::namespaces::Namespaces;
 
 /// The namespaces, and the Configurators that give their objects a `Ready` condition.

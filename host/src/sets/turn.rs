@@ -12,6 +12,8 @@ use configurator_core::desired::replacement::Purpose;
 use configurator_core::fault::Fault;
 use configurator_core::graph::plan::{Action, SetState};
 use configurator_core::run::Run;
+use configurator_resource::object_set::ObjectSetStatus;
+use configurator_tasks::clock::{SharedClock, sleep_until};
 
 use super::actions::{MemberActions, PreparedAction, PreparedStep};
 use super::containers::prepare_containers;
@@ -32,9 +34,7 @@ use super::storage::SetStorage;
 use super::subscription::watch_members;
 use super::waits::Waits;
 use super::window::{StartPermits, Window};
-use crate::clock::{SharedClock, sleep_until};
 use crate::effects::dry_run::Journal;
-use crate::resource::object_set::ObjectSetStatus;
 use crate::telemetry::redaction::Redactor;
 
 /// The interval at which a long attempt publishes the status of its set.

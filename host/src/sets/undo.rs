@@ -16,6 +16,8 @@ use configurator_core::fault::Fault;
 use configurator_core::restore::Identity;
 use configurator_core::run::{Run, SetRequest};
 use configurator_guest::owner::owner_of;
+use configurator_sinks::cipher::Cipher;
+use configurator_sinks::secretstore::Secret;
 use flate2::Compression;
 use flate2::bufread::{GzDecoder, GzEncoder};
 use serde_json::{Value, json};
@@ -28,15 +30,12 @@ use super::status::RevisionNumbers;
 use super::storage::SetStorage;
 use crate::effects::dry_run::Journal;
 use crate::records::seal::StateKey;
-use crate::sinks::cipher::Cipher;
-use crate::sinks::secretstore::Secret;
 use crate::telemetry::redaction::Redactor;
 
 /// The write with which a chart stores its release.
 const CHART_RECORD: &str = "the secretstore request \"record\"";
 
-/// The bytes of a history that fit into a secret once they are sealed, with room for a hold. Only a larger history is compressed, because
-/// earlier releases read only JSON.
+/// The bytes of a history that fit into a secret once they are sealed, with room for a hold. Only a larger history is compressed.
 const MAX_STORED: usize = 760 << 10;
 
 /// A history, with its location in the secret store.

@@ -1,5 +1,6 @@
 //! Updates an object that is a member of a set, including the changes that one server-side apply cannot make.
 
+use configurator_cluster::objects::text;
 use configurator_core::desired::admission::{Deviation, deviations};
 use configurator_core::desired::adoption::earlier_deployers;
 use configurator_core::desired::ownership::{self, OwnedFields};
@@ -10,6 +11,7 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::entry::{OnExisting, OnImmutable};
 use configurator_core::graph::member::MemberKey;
 use configurator_core::{field_manager, glob};
+use configurator_resource::SetsSpec;
 use serde_json::{Value, json};
 
 use super::actions::{ActionOutcome, Entry, MemberActions, PreparedAction, object_in};
@@ -20,8 +22,6 @@ use super::refusals::Refusal;
 use super::requests::{MemberRequests, Target, document};
 use super::snapshot::ReadSource;
 use crate::cache::unchanged::Apply;
-use crate::objects::text;
-use crate::resource::SetsSpec;
 
 /// The annotation in the object of an adopting entry whose change repeats the transfer of fields.
 const ADOPTION: &str = "configurator.dev/adoption";
@@ -473,7 +473,7 @@ impl<'a> Update<'a> {
     async fn renew_managers(&self, attempt: &mut Attempt) -> Result<bool, Fault> {
         attempt.live = self.read().await?;
         let renewed = configurator_core::managed_versions::renewed(
-            crate::objects::items(&attempt.live, "/metadata/managedFields"),
+            configurator_cluster::objects::items(&attempt.live, "/metadata/managedFields"),
             &self.actions.run.configurator().key,
             text(&attempt.live, "/apiVersion"),
         );

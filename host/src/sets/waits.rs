@@ -2,13 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects::{self, text};
 use configurator_core::desired::marks::annotation;
 use configurator_core::fault::Fault;
 use configurator_core::graph::health::STATUS_GRACE;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{Health, Presence};
-use configurator_core::run::Run;
 use configurator_core::time::Timestamp;
+use configurator_tasks::clock::SharedClock;
 use k8s_openapi::api::storage::v1::StorageClass;
 use kube::Client;
 use kube::core::ApiResource;
@@ -16,9 +18,6 @@ use serde_json::Value;
 
 use super::context::SetContext;
 use super::live::LiveSet;
-use crate::clock::SharedClock;
-use crate::cluster::faults::fault_of;
-use crate::objects::{self, text};
 
 /// A wait for a status that may never come.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,7 +58,6 @@ fn waiting(set: &LiveSet) -> impl Iterator<Item = (&MemberKey, Option<Wait>, Tim
 
 /// The rules that end a wait without an event of the member.
 pub(super) struct Waits<'a> {
-    run: &'a Run,
     clock: &'a SharedClock,
     host_client: &'a Client,
 }
@@ -67,7 +65,6 @@ pub(super) struct Waits<'a> {
 impl<'a> Waits<'a> {
     pub(super) fn new(context: &SetContext<'a>) -> Self {
         Self {
-            run: context.run,
             clock: context.clock,
             host_client: &context.sets.kinds.client,
         }
@@ -111,8 +108,7 @@ impl<'a> Waits<'a> {
     }
 
     fn end_of_grace(&self, reason: Option<Wait>, since: Timestamp) -> Option<Timestamp> {
-        (reason == Some(Wait::NewerStatus) && self.run.configurator().retry.recovers)
-            .then(|| since.after(STATUS_GRACE))
+        (reason == Some(Wait::NewerStatus)).then(|| since.after(STATUS_GRACE))
     }
 
     /// Returns whether a StorageClass binds a claim only when a Pod uses it. Returns false if the host may not read the class.

@@ -16,6 +16,7 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::MemberKey;
 use configurator_core::request::{ObjectRef, api_version};
 use configurator_core::time::Timestamp;
+use configurator_tasks::clock::SharedClock;
 use futures::stream::{self, Fuse};
 use futures::{FutureExt as _, Stream, StreamExt};
 use kube::Client;
@@ -25,7 +26,6 @@ use super::member_cache::KindStore;
 use super::registry::{MemberObservation, Sets};
 use super::watched_kinds::WatchedKind;
 use crate::cache::ReadCache;
-use crate::clock::SharedClock;
 use crate::watching::informers::updates::{self, Update, Updates};
 use crate::watching::informers::{self, Events, Revocations, Sharing, Subject, Watch, WatchError};
 use crate::watching::watched::LazyObject;
@@ -430,12 +430,12 @@ fn key_of(watched: &WatchedKind, object: &LazyObject) -> MemberKey {
 mod tests {
     use std::convert::Infallible;
 
+    use configurator_tasks::clock::VirtualClock;
     use http::{Request, Response};
     use kube::client::Body;
     use serde_json::json;
 
     use super::*;
-    use crate::clock::VirtualClock;
 
     /// Simulates a server that denies all watches and all cluster-wide listings.
     async fn serve(request: Request<Body>) -> Result<Response<Body>, Infallible> {

@@ -1,5 +1,6 @@
 //! Lists the Pods of a workload. The host reads as the Configurator's account.
 
+use configurator_cluster::objects;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::pods;
 use k8s_openapi::api::core::v1::Pod;
@@ -8,8 +9,6 @@ use kube::Client;
 use kube::api::{ApiResource, ListParams};
 use kube::core::{GroupVersionKind, Selector};
 use serde_json::Value;
-
-use crate::objects;
 
 const PAGE_SIZE: u32 = 100;
 

@@ -15,9 +15,12 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::objects::describe_error;
+use configurator_cluster::race::Race;
 use configurator_core::fault::Fault;
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
+use configurator_sinks::configstore::{ConfigStore, CurrentFence};
 use k8s_openapi::api::coordination::v1::Lease;
 use kube::api::{Api, ListParams, PartialObjectMeta, Patch, PatchParams, PostParams};
 use kube::{Client, ResourceExt as _};
@@ -28,9 +31,6 @@ use tokio::time::Instant;
 use super::health::problem_of;
 use super::leases::{self, GROUP_LABEL, fence_name, wall_clock};
 use super::{ConfiguratorClaim, Shards};
-use crate::cluster::race::Race;
-use crate::objects::describe_error;
-use crate::sinks::configstore::{ConfigStore, CurrentFence};
 use crate::telemetry::metrics::HostProblem;
 
 /// The name prefix of claims. The Configurator's uid follows it. All groups use the same prefix.

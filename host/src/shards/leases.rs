@@ -3,12 +3,11 @@
 //! A *group* consists of the hosts with the same `sharding.name`. A *fence* is a config store key that names the host that may write.
 
 use configurator_core::ring::census::Profile;
+use configurator_tasks::clock::SharedClock;
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::jiff::Timestamp;
 use kube::api::{Api, DeleteParams, Preconditions};
 use serde_json::{Value, json};
-
-use crate::clock::SharedClock;
 
 pub use crate::telemetry::metrics::lapses::{UNWATCHED, UNWRITTEN};
 
@@ -19,7 +18,7 @@ pub const UNSHARDED_LABEL: &str = "configurator.dev/unsharded";
 
 const SHARDS: &str = "configurator.dev/shards";
 const STARTING: &str = "configurator.dev/starting";
-/// The host that the other annotations describe. A host of an earlier release leaves them in place when it takes a Lease over.
+/// The host that the other annotations describe. They count only while it holds the Lease.
 const ANNOTATED_BY: &str = "configurator.dev/annotated-by";
 
 pub(super) fn annotations(host: &str, profile: Profile) -> Value {

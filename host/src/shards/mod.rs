@@ -14,11 +14,9 @@ mod claim_client;
 mod configurator_claim;
 mod election;
 mod health;
-#[doc(hidden)]
-pub mod leases;
+pub(crate) mod leases;
 mod permit;
-#[doc(hidden)]
-pub mod strangers;
+pub(crate) mod strangers;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -28,6 +26,8 @@ use std::time::Duration;
 use configurator_core::ring::census::Profile;
 use configurator_core::ring::{MAX_SHARDS, RingOptions, shard_of};
 use configurator_core::time::Timestamp;
+use configurator_sinks::configstore::Fence;
+use configurator_tasks::clock::SharedClock;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
@@ -39,8 +39,6 @@ use self::configurator_claim::FIRST_TENURE;
 pub(crate) use self::election::Election;
 pub(crate) use self::health::LeaseReport;
 pub(crate) use self::permit::{Permit, RequiredShards};
-use crate::clock::SharedClock;
-use crate::sinks::configstore::Fence;
 
 /// The settings with which the hosts of a group share the objects of their Configurators. All hosts must use the same values, except for
 /// `host`.
@@ -465,10 +463,10 @@ pub(crate) async fn changed(changes: Option<&mut watch::Receiver<()>>) {
 
 #[cfg(test)]
 mod tests {
+    use configurator_tasks::clock::SystemClock;
     use futures::FutureExt as _;
 
     use super::*;
-    use crate::clock::SystemClock;
 
     #[tokio::test(start_paused = true)]
     async fn a_renewal_sent_during_a_read_does_not_confirm_the_read() {

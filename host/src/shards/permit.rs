@@ -7,14 +7,14 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use configurator_sinks::Scope;
+use configurator_sinks::configstore::Fence;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::{ConfiguratorClaim, ShardNotHeld, ShardOwnership, Shards};
-use crate::sinks::Scope;
-use crate::sinks::configstore::Fence;
 
 /// The shards required to work on some objects. This value grants nothing. [`acquire`](Self::acquire) returns the permit.
 #[derive(Clone)]

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use configurator_cluster::objects;
+use configurator_sinks::configstore::{ConfigStore, CurrentFence};
 use k8s_openapi::api::authorization::v1::ResourceAttributes;
 use k8s_openapi::api::coordination::v1::Lease;
 use kube::api::{Api, ListParams};
@@ -9,8 +11,6 @@ use kube::{Client, ResourceExt as _};
 
 use super::Sharding;
 use super::leases::{GROUP_LABEL, fence_name, shard_of};
-use crate::objects;
-use crate::sinks::configstore::{ConfigStore, CurrentFence};
 
 /// The time between two looks at the Leases.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);

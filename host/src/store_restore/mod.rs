@@ -9,6 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use configurator_core::fault::{Fault, FaultKind};
+use configurator_sinks::configstore::{ConfigStore, OWNER_KEY};
+use configurator_sinks::secretstore::SecretStore;
 use kube::Client;
 use tokio::sync::OnceCell;
 
@@ -16,8 +18,6 @@ use self::partition::{Outcome, Planner, Transfer};
 use self::state_key::KeyPlan;
 use crate::records::partitions::records::Records;
 use crate::records::seal::StateKey;
-use crate::sinks::configstore::{ConfigStore, OWNER_KEY};
-use crate::sinks::secretstore::SecretStore;
 
 /// The choices that only an administrator can make.
 #[derive(Debug, Clone, Default)]

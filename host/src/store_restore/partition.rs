@@ -7,14 +7,14 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::Write;
 use configurator_core::partition::succession::{Fate, Predecessor, Succession};
 use configurator_core::partition::{Partition, strip_partition};
+use configurator_sinks::configstore::{Condition, is_host_key};
+use configurator_sinks::secretstore::{Secret, is_host_secret};
 use tokio::sync::OnceCell;
 
 use super::{Decisions, OnConflict};
 use crate::records::partitions::records::{CLOSED, COPIED, MARK, Records, SOURCE, key_of};
 use crate::records::seal::StateKey;
 use crate::sets::moved_mark;
-use crate::sinks::configstore::{Condition, is_host_key};
-use crate::sinks::secretstore::{Secret, is_host_secret};
 
 pub(super) struct Planner<'a> {
     pub(super) records: &'a Records,

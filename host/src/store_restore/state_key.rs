@@ -4,10 +4,10 @@
 //! state key, because digests, idempotency keys and stable random numbers derive from it. It accepts what the other key has sealed.
 
 use configurator_core::fault::{Fault, FaultKind};
+use configurator_sinks::secretstore::{STATE_KEY, SecretStore};
 
 use super::Decisions;
 use crate::records::seal::StateKey;
-use crate::sinks::secretstore::{STATE_KEY, SecretStore};
 
 pub(super) struct KeyPlan {
     /// The state key after the change.

@@ -2,11 +2,10 @@
 
 pub(crate) mod canary;
 
+use configurator_cluster::faults::exceeds_quota;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::plan::Failure;
-
-use crate::cluster::faults::exceeds_quota;
-use crate::resource::Cause;
+use configurator_resource::Cause;
 
 /// Returns the cause of a failed attempt. The text of a handler's error never affects it.
 pub(crate) fn of_failure(failure: &Failure) -> Cause {

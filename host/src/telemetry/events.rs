@@ -3,16 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use k8s_openapi::api::core::v1::ObjectReference;
-use kube::Client;
-
-use tokio::sync::mpsc;
-
 use configurator_core::configurator::Configurator;
 use configurator_core::request::{ObjectRef, api_version};
+use configurator_resource::kind_of;
+use configurator_tasks::clock::SharedClock;
+use k8s_openapi::api::core::v1::ObjectReference;
+use kube::Client;
+use tokio::sync::mpsc;
 
-use crate::clock::{SharedClock, SystemClock};
-use crate::resource::kind_of;
 use crate::telemetry::metrics::Metrics;
 use crate::telemetry::redaction::{Reach, Redact, Redacted, Redactor};
 
@@ -120,7 +118,10 @@ impl HostEvent {
     /// Lets the Event join only a series with the same message.
     pub(crate) fn distinct(self) -> Self {
         Self {
-            action: format!("{CONFIGURE} {:x}", crate::objects::hash(&self.message)),
+            action: format!(
+                "{CONFIGURE} {:x}",
+                configurator_cluster::objects::hash(&self.message)
+            ),
             ..self
         }
     }
@@ -155,96 +156,74 @@ impl Redact for HostEvent {
 }
 
 /// The publisher of code that can see secrets.
-#[derive(Clone, ref_cast::RefCast)]
-#[repr(transparent)]
-pub(crate) struct RunPublisher(Publisher);
+#[derive(Clone)]
+pub(crate) struct RunPublisher {
+    queue: mpsc::Sender<AttributedEvent>,
+    author: Option<Arc<Subject>>,
+    metrics: Arc<Metrics>,
+}
 
 impl RunPublisher {
     pub(crate) fn emit(&self, event: Redacted<HostEvent>) {
-        self.0.publish(event.into_inner());
+        self.send(event.into_inner());
+    }
+
+    fn send(&self, event: HostEvent) {
+        if self.queue.try_send((event, self.author.clone())).is_err() {
+            self.metrics.event_dropped();
+        }
     }
 }
 
 /// Publishes Events without blocking the caller.
 #[derive(Clone)]
-pub struct Publisher {
-    queue: Queue,
-    metrics: Arc<Metrics>,
-}
+pub struct Publisher(RunPublisher);
 
 /// An Event, and the Configurator that caused it.
 pub(crate) type AttributedEvent = (HostEvent, Option<Arc<Subject>>);
 
-#[derive(Clone)]
-enum Queue {
-    /// The queue of [`Publisher::new`], whose items have no room for a Configurator.
-    Plain(mpsc::Sender<HostEvent>),
-    Attributed(mpsc::Sender<AttributedEvent>, Option<Arc<Subject>>),
-}
-
 impl Publisher {
-    /// Creates a publisher and the queue that [`publish`] drains.
-    #[must_use]
-    pub fn new(metrics: Arc<Metrics>) -> (Self, mpsc::Receiver<HostEvent>) {
+    /// Creates a publisher, and the queue that [`drain`] reads.
+    pub(crate) fn new(metrics: Arc<Metrics>) -> (Self, mpsc::Receiver<AttributedEvent>) {
         let (queue, events) = mpsc::channel(QUEUE_CAPACITY);
-        let queue = Queue::Plain(queue);
-        (Self { queue, metrics }, events)
+        let publisher = RunPublisher {
+            queue,
+            author: None,
+            metrics,
+        };
+        (Self(publisher), events)
     }
 
-    pub(crate) fn for_runs(&self) -> &RunPublisher {
-        ref_cast::RefCast::ref_cast(self)
+    pub(crate) const fn for_runs(&self) -> &RunPublisher {
+        &self.0
     }
 
     /// Queues the Event. If the queue is full, drops the Event and counts it.
     pub fn publish(&self, event: HostEvent) {
-        let is_queued = match &self.queue {
-            Queue::Plain(queue) => queue.try_send(event).is_ok(),
-            Queue::Attributed(queue, author) => queue.try_send((event, author.clone())).is_ok(),
-        };
-        if !is_queued {
-            self.metrics.event_dropped();
-        }
-    }
-
-    /// Creates the publisher of a host, and the queue that [`drain`] reads.
-    pub(crate) fn attributing(metrics: Arc<Metrics>) -> (Self, mpsc::Receiver<AttributedEvent>) {
-        let (queue, events) = mpsc::channel(QUEUE_CAPACITY);
-        let queue = Queue::Attributed(queue, None);
-        (Self { queue, metrics }, events)
+        self.0.send(event);
     }
 
     /// Returns a publisher whose Events name this Configurator in `related`.
     pub(crate) fn of(&self, configurator: &Configurator) -> Self {
-        let mut publisher = self.clone();
-        if let Queue::Attributed(_, author) = &mut publisher.queue {
-            *author = Some(Arc::new(Subject::configurator(
-                &configurator.key,
-                &configurator.uid,
-            )));
-        }
-        publisher
+        let author = Subject::configurator(&configurator.key, &configurator.uid);
+        Self(RunPublisher {
+            author: Some(Arc::new(author)),
+            ..self.0.clone()
+        })
     }
 }
 
 /// Publishes queued Events until every [`Publisher`] is dropped. Logs and discards an Event that it cannot publish. Each Event waits up to
 /// `delay` so that later Events can join its batch.
-pub async fn publish(client: Client, events: mpsc::Receiver<HostEvent>, delay: Duration) {
-    let clock = Arc::new(SystemClock);
-    drain(client, clock, events, delay, |event| (event, None)).await;
-}
-
-/// Works like [`publish`], for either kind of queue.
-pub(crate) async fn drain<T>(
+pub(crate) async fn drain(
     client: Client,
     clock: SharedClock,
-    mut events: mpsc::Receiver<T>,
+    mut events: mpsc::Receiver<AttributedEvent>,
     delay: Duration,
-    open: fn(T) -> AttributedEvent,
 ) {
     let mut recorder = recorder::Recorder::new(client, clock);
     while let Some(batch) = next_batch(&mut events, delay).await {
-        for item in batch {
-            let (event, author) = open(item);
+        for (event, author) in batch {
             let object = event.subject.key.clone();
             if let Err(error) = recorder.record(event, author.as_deref()).await {
                 tracing::debug!(target: "configurator_host::events", %error, %object, "an Event could not be published");

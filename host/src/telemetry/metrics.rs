@@ -20,6 +20,8 @@ use configurator_background::work::Background;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::{ObjectRef, SinkName};
 use configurator_guest::runtime::GuestRuntime;
+use configurator_sinks::response_budget::ResponseBudget;
+use configurator_tasks::clock::SharedClock;
 use prometheus_client::encoding::{EncodeLabelSet, text};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -40,8 +42,6 @@ pub(crate) use self::series::Series;
 use self::series::{Exported, SeriesCollector};
 pub(crate) use self::sets::{IdleGuard, MemberCounts, SetCounts, SetMetrics};
 pub(crate) use self::webhooks::ReviewTimer;
-use crate::clock::SharedClock;
-use crate::sinks::response_budget::ResponseBudget;
 
 /// The metrics of one host. Every name starts with `configurator_`.
 #[derive(Debug)]
@@ -278,7 +278,7 @@ impl Metrics {
 
     /// Returns the number of objects that wait for a run. `None` if the host does not run the Configurator.
     #[must_use]
-    pub fn queue_depth(&self, configurator: &ObjectRef) -> Option<i64> {
+    pub(crate) fn queue_depth(&self, configurator: &ObjectRef) -> Option<i64> {
         self.exported
             .lock()
             .get(configurator)?

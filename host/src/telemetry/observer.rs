@@ -57,7 +57,6 @@ pub trait RunObserver: Send + Sync + 'static {
 
     /// Runs with each report of a worker, so that tests can check what it remembers. `traces` lists the uid or the name of each object
     /// that any of its tables has, with the name of the table.
-    #[doc(hidden)]
     fn on_report(&self, _traces: &dyn Fn() -> Vec<(&'static str, String)>) {}
 }
 

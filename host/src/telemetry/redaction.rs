@@ -17,8 +17,6 @@ use std::fmt::{self, Display};
 use std::sync::{Arc, OnceLock};
 
 use configurator_core::document::Document;
-use configurator_core::plan::Plan;
-use configurator_core::request::{Operation, SinkName};
 use configurator_core::result::RequestResult;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -52,7 +50,7 @@ pub(crate) enum Reach {
     Data,
 }
 
-/// Replaces the secrets of one run with [`REDACTED`]. It matches every string of at least [`MIN_LENGTH`] bytes in a secret's value:
+/// Replaces the secrets of one run with [`REDACTED`]. It matches every string of at least `MIN_LENGTH` bytes in a secret's value:
 /// verbatim, escaped, and in base64. In messages, it also matches the lines of such a string, and excerpts of a long token. Its cost is
 /// linear in the secrets and the texts. Without secrets it costs nothing.
 #[derive(Clone, Default)]
@@ -68,26 +66,6 @@ pub struct Redactor {
 }
 
 impl Redactor {
-    /// Learns the secrets among the results.
-    pub fn learn_results(&mut self, results: &[RequestResult]) {
-        let secrets = results
-            .iter()
-            .filter(|result| result.sink == SinkName::Secretstore);
-        self.learn(secrets.flat_map(|result| &result.query_objects));
-    }
-
-    /// Learns the secrets that a handler writes, which the responses may omit.
-    pub fn learn_written(&mut self, plan: &Plan) {
-        let written = plan
-            .steps
-            .iter()
-            .filter_map(|step| match &step.request.operation {
-                Operation::Secret(secret) => secret.value.as_ref(),
-                _ => None,
-            });
-        self.learn_values(written);
-    }
-
     /// Learns the secrets in responses from the secret store.
     pub fn learn<'a>(&mut self, responses: impl IntoIterator<Item = &'a Document>) {
         for response in responses {
@@ -96,7 +74,7 @@ impl Redactor {
     }
 
     /// Learns the values of secrets.
-    pub fn learn_values<'a>(&mut self, values: impl IntoIterator<Item = &'a Document>) {
+    pub(crate) fn learn_values<'a>(&mut self, values: impl IntoIterator<Item = &'a Document>) {
         for value in values {
             self.add_stored(&value.to_value());
         }

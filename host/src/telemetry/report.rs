@@ -11,9 +11,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use configurator_core::queue::{CanaryObjects, Counts};
 use configurator_core::request::{ObjectRef, SinkName};
+use configurator_resource::{DelayStatus, FailureStatus};
 use tokio::sync::watch;
-
-use crate::resource::{DelayStatus, FailureStatus};
 
 /// The readiness report of a host.
 ///
@@ -122,7 +121,6 @@ pub const MAX_LISTED: usize = 50;
 pub(crate) const RESTORED: &str = "Restored";
 
 /// What a worker knows about the objects of a canary.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CohortReport {
     pub(crate) name: std::sync::Arc<str>,
@@ -149,10 +147,8 @@ pub struct WorkerReport {
     /// The digest of the canary, and the number of objects that it handles.
     pub canary: Option<(String, CanaryObjects)>,
     /// How the objects do during a canary.
-    #[doc(hidden)]
     pub canary_health: configurator_core::canary::health::CanaryHealth,
     /// The state of the canary's objects.
-    #[doc(hidden)]
     pub cohort: Option<Box<CohortReport>>,
     /// The objects that have failed permanently, oldest first.
     pub failures: Vec<FailureStatus>,
@@ -165,10 +161,8 @@ pub struct WorkerReport {
     /// The field and the other party in the loop of the first of these objects.
     pub loop_cause: Option<String>,
     /// The reason and the message, while a call runs long or objects wait beside one.
-    #[doc(hidden)]
     pub long_calls: Option<(&'static str, String)>,
     /// The warning about a read whose change starts no run.
-    #[doc(hidden)]
     pub unfollowed: Option<String>,
     /// The sinks whose server is unavailable to runs, each with the reason.
     pub parked: BTreeMap<SinkName, String>,
@@ -179,7 +173,7 @@ pub struct WorkerReport {
     /// True if the Configurator sets an option of `spec.cache`.
     pub has_cache: bool,
     /// The reason why cached reads go to the server.
-    pub uncached: Option<crate::resource::DegradedStatus>,
+    pub uncached: Option<configurator_resource::DegradedStatus>,
 }
 
 #[cfg(test)]

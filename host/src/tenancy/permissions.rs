@@ -7,11 +7,16 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::impersonation::acting_as;
+use configurator_cluster::objects;
 use configurator_core::backoff::jittered;
 use configurator_core::configurator::Configurator;
 use configurator_core::fault::FaultKind;
 use configurator_core::service_account::ServiceAccount;
 use configurator_core::time::Timestamp;
+use configurator_resource::FailureStatus;
+use configurator_tasks::clock::{SharedClock, sleep_until};
+use configurator_tasks::in_background;
 use futures::future::BoxFuture;
 use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _, stream};
 use k8s_openapi::api::authorization::v1::ResourceAttributes;
@@ -19,12 +24,7 @@ use kube::Client;
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 
-use crate::clock::{SharedClock, sleep_until};
-use crate::cluster::impersonation::acting_as;
 use crate::declaration::permissions::{Permission, Permissions, WatchedResource};
-use crate::objects;
-use crate::resource::FailureStatus;
-use crate::tasks::in_background;
 use crate::telemetry::report::{MAX_LISTED, WorkerReport};
 
 /// The maximum number of concurrent access checks in one review.
@@ -47,6 +47,23 @@ pub struct NeededPermission {
     pub permission: Permission,
     /// The ServiceAccount that needs the permission, or `None` for the host.
     pub account: Option<ServiceAccount>,
+}
+
+impl From<NeededPermission> for configurator_resource::MissingPermission {
+    fn from(needed: NeededPermission) -> Self {
+        Self {
+            service_account: needed
+                .account
+                .map(|account| format!("{}/{}", account.namespace, account.name))
+                .unwrap_or_default(),
+            verb: needed.permission.verb.to_owned(),
+            group: needed.permission.group,
+            resource: needed.permission.resource,
+            subresource: needed.permission.subresource,
+            namespace: needed.permission.namespace,
+            name: needed.permission.name,
+        }
+    }
 }
 
 impl fmt::Display for NeededPermission {
@@ -432,7 +449,7 @@ pub(crate) async fn review_refused(
     client: &Client,
     configurator: Configurator,
     watched: WatchedResource,
-    spec: &crate::resource::ConfiguratorSpec,
+    spec: &configurator_resource::ConfiguratorSpec,
 ) -> Option<PermissionVerdict> {
     let mut references = Permissions::default();
     references.grant_modules(spec);

@@ -4,6 +4,9 @@ use std::fmt::Debug;
 use std::time::Duration;
 
 use configurator_core::time::Timestamp;
+use configurator_resource::admission::{commands_binding, commands_policy};
+use configurator_resource::command::{Command, RequesterStatus};
+use configurator_tasks::clock::SharedClock;
 use k8s_openapi::api::admissionregistration::v1::{
     ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding,
 };
@@ -13,10 +16,6 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tokio::sync::Mutex;
-
-use crate::clock::SharedClock;
-use crate::resource::admission::{commands_binding, commands_policy};
-use crate::resource::command::{Command, RequesterStatus};
 
 /// The time for which the host caches the result of a check.
 const CACHE_TTL: Duration = Duration::from_secs(10);

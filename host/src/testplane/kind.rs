@@ -1,11 +1,10 @@
 //! The kinds IntegrationTest and LoadTest, and their installation on a cluster that exists only for tests.
 
+use configurator_cluster::objects::{self, ObjectError, text};
 use configurator_core::capability::protected;
 use kube::Client;
 use kube::api::PatchParams;
 use serde_json::{Value, json};
-
-use crate::objects::{self, ObjectError, text};
 
 /// The API version of both kinds.
 pub const API_VERSION: &str = "infra.testplane.io/v1alpha1";

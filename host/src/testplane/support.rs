@@ -14,6 +14,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use configurator_core::fault::{Fault, FaultKind};
+use configurator_sinks::{Scope, Sinks};
+use configurator_tasks::clock::SharedClock;
 use kube::Client;
 use tokio::sync::Notify;
 
@@ -23,9 +25,7 @@ use self::fault_extension::FaultExtension;
 use self::fault_table::FaultTable;
 use self::measurements::Measurements;
 pub use self::trigger::Trigger;
-use crate::clock::SharedClock;
 use crate::host::{Host, HostBuilder};
-use crate::sinks::{Scope, Sinks};
 
 /// The fault injection mode, which determines whether tests may inject faults and which component injects Kubernetes API faults.
 #[derive(Debug, Clone)]

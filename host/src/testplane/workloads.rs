@@ -2,13 +2,12 @@
 //!
 //! The controllers are ordinary ClusterConfigurators that use the module in `configurators/workloads`.
 
+use configurator_cluster::objects::{self, ObjectError, text};
 use configurator_core::request::ObjectRef;
+use configurator_resource as resource;
 use kube::Client;
 use kube::api::PatchParams;
 use serde_json::Value;
-
-use crate::objects::{self, ObjectError, text};
-use crate::resource;
 
 /// The file name of the module. The file must be in one of the host's module folders.
 pub const MODULE: &str = "workloads.wasm";
@@ -37,7 +36,7 @@ pub enum WorkloadsError {
 /// Applies the ClusterConfigurators, and returns their names. The first installation also creates three Nodes, a default StorageClass and
 /// the definition of Stages. Later installations do not update or recreate these objects.
 ///
-/// The API must have the [definitions](crate::resource::definitions). Never use this on a real cluster, whose own controllers would
+/// The API must have the [definitions](configurator_resource::definitions). Never use this on a real cluster, whose own controllers would
 /// conflict with the simulated ones.
 ///
 /// # Errors

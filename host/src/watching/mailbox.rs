@@ -1,10 +1,9 @@
 //! Messages for a task.
 
+use configurator_tasks::if_some;
 use futures::future::BoxFuture;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
-
-use crate::tasks::if_some;
 
 /// Messages for one task, which takes all of them at once. Unlike a channel, an empty mailbox allocates nothing. That matters because every
 /// Configurator has several mailboxes.

@@ -245,7 +245,7 @@ impl LazyObject {
 
     /// Returns the entries of `managedFields` that hosts have written.
     pub(crate) fn host_managers(&self) -> &[Value] {
-        crate::objects::items(self.metadata(), "/managedFields")
+        configurator_cluster::objects::items(self.metadata(), "/managedFields")
     }
 
     /// Returns whether an entry of `managedFields` that may be the Configurator's has another version than the watched one.

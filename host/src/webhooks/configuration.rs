@@ -1,6 +1,8 @@
 //! Builds the webhook configurations. They state every field that has a default, so that they equal what the API server returns.
 
+use configurator_cluster::objects;
 use configurator_core::request::ObjectRef;
+use configurator_resource::webhooks::AdmissionWebhookSpec;
 use serde_json::{Value, json};
 
 use super::handlers::{Hook, WebhookHandlers};
@@ -8,8 +10,6 @@ use super::registration::Kept;
 use super::registry::Entries;
 use super::route::{Route, SCALE_SUFFIX};
 use super::{WebhookOptions, matching};
-use crate::objects;
-use crate::resource::webhooks::AdmissionWebhookSpec;
 
 /// Returns the name by which the messages of the API server refer to a webhook.
 pub(super) fn webhook_name(key: &ObjectRef) -> String {

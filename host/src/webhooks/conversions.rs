@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::task::Poll;
 
+use configurator_cluster::objects::{self, text};
 use configurator_core::time::Timestamp;
+use configurator_resource as resource;
 use futures::StreamExt as _;
 use kube::ResourceExt as _;
 use kube::api::{Api, DynamicObject, GroupVersionKind, Patch, PatchParams};
@@ -17,8 +19,6 @@ use super::registration::Registration;
 use super::registry::Entries;
 use super::route::Route;
 use super::{WebhookOptions, configuration, stanza};
-use crate::objects::{self, text};
-use crate::resource;
 use crate::telemetry::events::{HostEvent, Publisher, Subject};
 use crate::watching::informers::{Events, Watch};
 

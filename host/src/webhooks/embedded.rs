@@ -4,7 +4,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use configurator_apiserver::{Admission, WebhookError, Webhooks};
+use configurator_cluster::objects::{items, text};
 use configurator_core::document::Document;
+use configurator_resource::webhooks::{
+    AdmissionWebhookSpec, FailurePolicySpec, ReinvocationPolicySpec,
+};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
@@ -16,8 +20,6 @@ use super::matching::{NAME_LABEL, hold, labels, matches, namespace_selector};
 use super::registry::{Registry, not_running};
 use super::scale;
 use crate::effects::call_mode::CallMode;
-use crate::objects::{items, text};
-use crate::resource::webhooks::{AdmissionWebhookSpec, FailurePolicySpec, ReinvocationPolicySpec};
 
 const UNFINISHED: &str = "the call did not finish";
 
@@ -33,18 +35,11 @@ impl Webhooks for Registry {
             .any(|spec| spec.covers(subresource))
     }
 
-    fn admit_async<'a>(
+    fn admit<'a>(
         &'a self,
         write: &'a mut Admission<'_>,
     ) -> BoxFuture<'a, Result<(), WebhookError>> {
         Box::pin(self.review_all(write))
-    }
-
-    fn admit(&self, write: &mut Admission<'_>) -> Result<(), WebhookError> {
-        let unfinished = || Err(WebhookError::Failed(UNFINISHED.to_owned()));
-        self.admit_async(write)
-            .now_or_never()
-            .unwrap_or_else(unfinished)
     }
 
     fn convert(&self, object: &Value, api_version: &str) -> Result<Option<Value>, String> {

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use configurator_core::time::Timestamp;
+use configurator_resource as resource;
+use configurator_resource::webhooks::FailurePolicySpec;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::handlers::{Hook, WebhookHandlers};
-use crate::resource;
-use crate::resource::webhooks::FailurePolicySpec;
 
 /// The time for which a failure shows although the handler works again. It bounds the status writes if only some calls fail.
 const MIN_SHOWN: Duration = Duration::from_secs(10);

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_background::work::Background;
+use configurator_cluster::objects;
 use configurator_core::configurator::Configurator;
 use configurator_core::document::Document;
 use configurator_core::handler::{HandlerInput, ResourceObject, WatchEvent, WatchedObject};
@@ -14,6 +15,9 @@ use configurator_guest::log::LogSink;
 use configurator_guest::module::Module;
 use configurator_guest::owner::owner_of;
 use configurator_guest::runtime::GuestRuntime;
+use configurator_resource as resource;
+use configurator_resource::webhooks::AdmissionWebhookSpec;
+use configurator_tasks::clock::SharedClock;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -23,15 +27,12 @@ use super::failures::{Attempt, Failures};
 use super::mutation;
 use super::reads::{Reads, Rounds};
 use super::verdict::{Response, Verdict, after_failed_read, shortened, texts, verdict_of};
-use crate::clock::SharedClock;
 use crate::declaration::permissions::WatchedResource;
 use crate::effects::call_mode::CallMode;
 use crate::records::seal;
-use crate::resource::webhooks::AdmissionWebhookSpec;
 use crate::telemetry::call_report;
 use crate::telemetry::metrics::{Metrics, Series};
 use crate::telemetry::redaction::{Redacted, Redactor, Source};
-use crate::{objects, resource};
 
 /// The argument in which a handler receives the request.
 const ARGUMENT: &str = "configurator.dev/webhook";

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use configurator_resource::webhooks::{AdmissionWebhookSpec, MatchConditionSpec};
 use configurator_schema::cel::MatchCondition;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
 use kube::core::{Selector, SelectorExt as _};
@@ -11,7 +12,6 @@ use serde_json::{Value, json};
 
 use super::handlers::WebhookHandlers;
 use crate::declaration::webhooks::{FINALIZER_CONDITION, NAMESPACE_CONDITION};
-use crate::resource::webhooks::{AdmissionWebhookSpec, MatchConditionSpec};
 
 pub(super) const NAME_LABEL: &str = "kubernetes.io/metadata.name";
 

@@ -10,7 +10,7 @@ mod certificate;
 mod configuration;
 mod connections;
 mod conversions;
-#[cfg(feature = "test-support")]
+#[cfg(feature = "apiserver")]
 mod embedded;
 pub(crate) mod failures;
 pub(crate) mod handlers;
@@ -27,8 +27,7 @@ mod reviews;
 mod route;
 pub(crate) mod scale;
 mod server;
-#[doc(hidden)]
-pub mod stanza;
+pub(crate) mod stanza;
 mod trust;
 mod verdict;
 
@@ -37,6 +36,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::request::ObjectRef;
+use configurator_resource as resource;
+use configurator_tasks::clock::SharedClock;
+use configurator_tasks::{TaskKind, Tasks};
 use kube::Client;
 use tokio::sync::watch;
 
@@ -45,10 +47,7 @@ use self::registrar::Registrar;
 use self::registration::Registration;
 use self::registry::Registry;
 use self::route::Route;
-use crate::clock::SharedClock;
-use crate::resource;
 use crate::shards::Shards;
-use crate::tasks::{TaskKind, Tasks};
 use crate::telemetry::events::Publisher;
 
 /// The time that reviews in progress get when the host stops.
@@ -103,7 +102,7 @@ impl WebhookOptions {
 /// The API server that calls the webhooks.
 pub(crate) enum Caller {
     Cluster(Box<WebhookOptions>),
-    #[cfg(feature = "test-support")]
+    #[cfg(feature = "apiserver")]
     Embedded(configurator_apiserver::ApiServer),
 }
 
@@ -118,7 +117,7 @@ impl Caller {
                     .clone()
                     .unwrap_or_else(|| options.service()),
             }),
-            #[cfg(feature = "test-support")]
+            #[cfg(feature = "apiserver")]
             Self::Embedded(_) => None,
         }
     }
@@ -157,7 +156,7 @@ impl Webhooks {
                 client,
                 clock,
             ))),
-            #[cfg(feature = "test-support")]
+            #[cfg(feature = "apiserver")]
             Caller::Embedded(server) => {
                 server.set_webhooks(Arc::new(registry.clone()));
                 None

@@ -2,12 +2,12 @@
 
 use std::collections::HashSet;
 
+use configurator_cluster::objects::text;
 use serde_json::{Map, Value};
 
 use super::list_items;
 use super::list_items::item::{has_unseen, key};
 use super::list_items::moves::Moves;
-use crate::objects::text;
 
 /// The fields that a defaulting handler must not change.
 const IDENTITY: [&str; 8] = [

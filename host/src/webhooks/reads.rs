@@ -2,6 +2,7 @@
 
 use std::sync::OnceLock;
 
+use configurator_cluster::objects::describe_error;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::handler::{HandlerInput, HandlerOutput};
@@ -11,6 +12,8 @@ use configurator_core::result::{RequestResult, SinkResponse};
 use configurator_core::time::Timestamp;
 use configurator_core::webhook_reads;
 use configurator_guest::owner::owner_of;
+use configurator_sinks::response_budget::{ResponseBudget, RunResponses};
+use configurator_sinks::{Scope, Sinks};
 use futures::StreamExt as _;
 use k8s_openapi::api::authentication::v1::SelfSubjectReview;
 use kube::api::PostParams;
@@ -19,9 +22,6 @@ use tokio::sync::{OnceCell, Semaphore, SemaphorePermit};
 
 use super::handlers::{Hook, WebhookHandlers};
 use crate::cache::ReadCache;
-use crate::objects::describe_error;
-use crate::sinks::response_budget::{ResponseBudget, RunResponses};
-use crate::sinks::{Scope, Sinks};
 use crate::telemetry::redaction::Source;
 use crate::tenancy::policies::Policies;
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use configurator_cluster::objects::{self, items, text};
 use configurator_core::request::ObjectRef;
 use kube::Client;
 use serde_json::Value;
@@ -10,7 +11,6 @@ use super::Webhooks;
 use super::configuration::{scale_webhook_name, webhook_name};
 use super::handlers::Hook;
 use super::registrar::kind_of;
-use crate::objects::{self, items, text};
 
 impl Webhooks {
     /// Returns the group and the plural of each resource that has an admission webhook of this Configurator, or whose webhook the

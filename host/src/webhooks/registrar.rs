@@ -3,6 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::objects;
+use configurator_cluster::race::Race;
+use configurator_tasks::clock::SharedClock;
 use futures::{FutureExt as _, StreamExt as _};
 use k8s_openapi::api::admissionregistration::v1::{
     MutatingWebhookConfiguration, ValidatingWebhookConfiguration,
@@ -23,9 +26,6 @@ use super::restoration::{LastSeen, Restoration};
 use super::route::Route;
 use super::trust::Flaw;
 use super::{WebhookOptions, configuration};
-use crate::clock::SharedClock;
-use crate::cluster::race::Race;
-use crate::objects;
 use crate::shards::{Shards, changed};
 use crate::telemetry::events::Publisher;
 use crate::watching::informers::Watch;

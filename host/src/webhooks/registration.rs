@@ -3,8 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use configurator_cluster::objects::{self, items};
 use configurator_core::field_manager;
 use configurator_core::time::Timestamp;
+use configurator_resource as resource;
 use kube::ResourceExt as _;
 use kube::api::{Api, DynamicObject, PatchParams, PostParams};
 use serde_json::{Value, json};
@@ -14,8 +16,6 @@ use super::handlers::Hook;
 use super::registry::Entries;
 use super::restoration::descriptive_metadata;
 use super::route::Route;
-use crate::objects::{self, items};
-use crate::resource;
 
 /// The annotation without which AKS adds selectors to each webhook, which the hosts would remove again.
 const AKS_OPT_OUT: &str = "admissions.enforcer/disabled";
@@ -183,7 +183,7 @@ impl Registration {
         }
     }
 
-    /// Reports the webhooks that stay pending. If an earlier release writes the configuration, it omits fields without knowing.
+    /// Reports the webhooks that stay pending. The host that writes the configuration may run another generation, or another release.
     pub(super) fn note_overdue(&mut self, last: &Self, now: Timestamp) {
         for name in &self.pending {
             let since = last.pending_since.get(name).copied().unwrap_or(now);

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use configurator_core::request::ObjectRef;
+use configurator_resource as resource;
 use tokio::sync::watch;
 
 use super::handlers::{Hook, WebhookHandlers};
 use super::route::Route;
-use crate::resource;
 use crate::telemetry::metrics::Series;
 
 /// The number of removed webhooks that the registry remembers.

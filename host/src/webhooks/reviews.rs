@@ -2,6 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use configurator_cluster::objects::text;
 use configurator_core::document::Document;
 use http::StatusCode;
 use serde::Deserialize;
@@ -12,7 +13,6 @@ use super::handlers::{AdmissionRequest, Hook, REVIEW_BYTES, WebhookHandlers};
 use super::scale;
 use super::verdict::{Denial, Verdict};
 use crate::effects::call_mode::CallMode;
-use crate::objects::text;
 use crate::telemetry::metrics::ReviewTimer;
 
 /// A failed review. The API server applies the failure policy, and shows the text.

@@ -5,11 +5,11 @@
 use std::fmt;
 
 use configurator_core::request::ObjectRef;
+use configurator_resource as resource;
 
 use super::handlers::Hook;
-use crate::resource;
 
-/// The end of the path for `scale`. An earlier release does not know this path, so it never gives a Scale to a handler.
+/// The end of the path for `scale`.
 pub(super) const SCALE_SUFFIX: &str = "/scale";
 
 /// One webhook of one Configurator.

@@ -1,5 +1,6 @@
 //! Reviews a write of `scale` as an update of the whole object. A cluster sends only a Scale, which has no labels and no other fields.
 
+use configurator_cluster::objects::{self, describe_error, text};
 use configurator_core::configurator::Watch;
 use configurator_core::document::Document;
 use configurator_guest::owner::owner_of;
@@ -13,7 +14,6 @@ use super::matching;
 use super::registrar::kind_of;
 use super::verdict::Verdict;
 use crate::effects::call_mode::CallMode;
-use crate::objects::{self, describe_error, text};
 
 /// The place of the replicas in a Scale, and in every built-in kind.
 const REPLICAS: &str = "/spec/replicas";

@@ -6,6 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use configurator_tasks::clock::SharedClock;
+use configurator_tasks::{TaskKind, Tasks};
 use http::header::{CONNECTION, CONTENT_TYPE};
 use http::{HeaderValue, Method, Request, Response, StatusCode};
 use http_body_util::{BodyExt as _, Full, LengthLimitError, Limited};
@@ -25,8 +27,6 @@ use super::registrar::Registrar;
 use super::registry::{Registry, not_running};
 use super::reviews::{self, Failure, internal};
 use super::route::Route;
-use crate::clock::SharedClock;
-use crate::tasks::{TaskKind, Tasks};
 
 const MAX_CONNECTIONS: usize = 4096;
 /// The limit on an AdmissionReview, which holds two objects of at most 3 MiB.

@@ -1,10 +1,10 @@
 //! `spec.conversion` of a CustomResourceDefinition (CRD) whose kind a ClusterConfigurator converts.
 
+use configurator_cluster::objects::{items, text};
 use serde_json::{Value, json};
 
 use super::handlers::Hook;
 use super::route::Route;
-use crate::objects::{items, text};
 
 /// The entry of `conversionReviewVersions` that shows that the manifest has the placeholder. An API server skips unknown versions, and the
 /// host keeps the entry when it fills in its address.

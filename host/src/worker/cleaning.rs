@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use configurator_core::request::ObjectRef;
+use configurator_tasks::TaskKind;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
@@ -10,7 +11,6 @@ use tokio::sync::mpsc::{self, error::TrySendError};
 
 use super::{Worker, WorkerEvent, WorkerParts};
 use crate::shards::{ConfiguratorClaim, Permit, ShardNotHeld};
-use crate::tasks::TaskKind;
 use crate::watching::mailbox::Mailbox;
 use crate::worker::cleanup::{self, Cleanup, Cleanups, Records};
 use crate::worker::leftovers::Leftover;

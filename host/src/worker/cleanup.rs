@@ -8,9 +8,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects;
 use configurator_core::fault::Fault;
 use configurator_core::records::{AtDeletion, Family};
 use configurator_core::request::ObjectRef;
+use configurator_tasks::{TaskKind, Tasks};
 use futures::FutureExt as _;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
@@ -19,13 +22,10 @@ use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
 use super::leftovers::{Leftover, MAX_WATCHES};
-use crate::cluster::faults::fault_of;
 use crate::effects::declarative::DeclarativeRequests;
-use crate::objects;
 use crate::records::ledger::EndedRecord;
 use crate::run::driver::RunContext;
 use crate::shards::Permit;
-use crate::tasks::{TaskKind, Tasks};
 use crate::watching::mailbox::Mailbox;
 
 /// The maximum number of cleanups in progress, and also of queued cleanups. Beyond that, the worker waits.

@@ -3,6 +3,8 @@
 use configurator_core::companion::CLUSTER_NAMESPACE;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
+use configurator_resource::command::{Command, CommandTarget};
+use configurator_resource::{key_of, spec_error};
 use futures::StreamExt;
 use futures::future::BoxFuture;
 use kube::ResourceExt as _;
@@ -14,8 +16,6 @@ use crate::machine::commands::{
 };
 use crate::machine::inbox::InboxEvent;
 use crate::machine::pending::{EnqueueOutcome, ExpiredCommand, PendingCommands};
-use crate::resource::command::{Command, CommandTarget};
-use crate::resource::{key_of, spec_error};
 use crate::watching::informers::Subject;
 use crate::watching::informers::updates::Update;
 use crate::watching::mailbox::take_output;

@@ -13,6 +13,9 @@ use configurator_core::machine::state::ObservedVersion;
 use configurator_core::parking::{Server, UnavailableReason};
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
+use configurator_resource::command::Command;
+use configurator_tasks::clock::sleep_until;
+use configurator_tasks::if_some;
 use futures::stream::SelectAll;
 use futures::{Stream, StreamExt};
 use tokio::sync::{Notify, watch};
@@ -27,16 +30,13 @@ use super::{
     CommandStream, EndedRun, ObjectStream, RelatedStream, ScopedEvent, Worker, WorkerParts,
     watch_options,
 };
-use crate::clock::sleep_until;
 use crate::effects::call_mode::CallMode;
 use crate::machine::awaited::AwaitedWatches;
 use crate::machine::commands::CommandEvent;
 use crate::machine::inbox::InboxEvent;
-use crate::resource::command::Command;
 use crate::run::slots::SlotEvent;
 use crate::sets::{MemberEvent, MemberWatches, Sets};
 use crate::shards::{ConfiguratorClaim, changed};
-use crate::tasks::if_some;
 use crate::watching::mailbox::Mailbox;
 use crate::worker::leftovers::Leftover;
 

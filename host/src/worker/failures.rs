@@ -6,9 +6,9 @@ use configurator_core::fault::{FaultKind, Reaction};
 use configurator_core::lifecycle::Occasion;
 use configurator_core::plan::Failure;
 use configurator_core::request::{ObjectRef, SinkName};
+use configurator_resource::FailureStatus;
 
 use super::{MAX_LISTED, Worker};
-use crate::resource::FailureStatus;
 use crate::run::progress::failure_status;
 use crate::telemetry::events::{HostEvent, Subject};
 use crate::worker::leftovers::Leftover;
@@ -66,11 +66,7 @@ impl Worker {
             failure.fault.describe(),
         );
         // Early resyncs keep a series open, which would show its first message forever.
-        context.publisher.publish(if configurator.retry.recovers {
-            event.distinct()
-        } else {
-            event
-        });
+        context.publisher.publish(event.distinct());
         context.end_retries(&uid);
         self.failures.clear(key);
         self.check_failed_cleanup(key);

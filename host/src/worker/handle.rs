@@ -5,12 +5,13 @@
 
 use std::sync::Arc;
 
+use configurator_core::canary::Cohort;
 use configurator_core::canary::health::Symptom;
-use configurator_core::canary::{Cohort, Fraction};
 use configurator_core::configurator::Configurator;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use configurator_guest::module::Module;
+use configurator_tasks::liveness::unbounded;
 use kube::api::ApiResource;
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinHandle;
@@ -20,7 +21,6 @@ use super::WorkerReport;
 use crate::cache::ReadCache;
 use crate::rollout::Rollout;
 use crate::rollout::version::Version;
-use crate::tasks::liveness::unbounded;
 use crate::watching::mailbox::Mailbox;
 
 /// A change of the modules of a Configurator.
@@ -134,21 +134,13 @@ impl WorkerHandle {
     ///
     /// In a chain, the worker applies the change itself, so that no run starts on the new module before the worker has marked every object
     /// as needing a run.
-    pub fn swap(&mut self, module: Arc<Module>) {
-        self.make_stable(module.into());
-    }
-
     pub(crate) fn make_stable(&mut self, version: Version) {
         self.stable = version.clone();
         self.has_canary = false;
         self.change_module(ModuleChange::Swap(version));
     }
 
-    /// Starts a canary. Works like [`swap`](Self::swap), but only for these objects.
-    pub fn start_canary(&mut self, fraction: Fraction, module: Arc<Module>) {
-        self.start_cohort(fraction.into(), module.into());
-    }
-
+    /// Starts a canary. Works like [`make_stable`](Self::make_stable), but only for these objects.
     pub(crate) fn start_cohort(&mut self, cohort: Cohort, version: Version) {
         self.has_canary = true;
         self.change_module(ModuleChange::StartCanary(cohort, version));
@@ -211,7 +203,6 @@ impl WorkerHandle {
 }
 
 /// A person's request to send one HTTP write of one object once more, although it has succeeded.
-#[doc(hidden)]
 #[derive(Debug, serde::Serialize, serde::Deserialize)]
 pub struct Resend {
     /// The object, as `NAMESPACE/NAME` or `NAME`.

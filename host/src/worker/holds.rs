@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use configurator_cluster::objects;
 use configurator_core::content::ContentDigest;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
@@ -12,12 +13,11 @@ use configurator_core::lifecycle::Occasion;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore::{self, Claim, Keeps, Verdict};
 use configurator_core::run::RunMember;
+use configurator_resource::FailureStatus;
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
 
 use super::Worker;
-use crate::objects;
-use crate::resource::FailureStatus;
 use crate::run::progress::Progress;
 use crate::telemetry::redaction::Redacted;
 use crate::telemetry::report::RESTORED;
@@ -205,7 +205,7 @@ impl Worker {
                 uid: uid.clone(),
                 request: String::new(),
                 kind: RESTORED.to_owned(),
-                cause: Some(crate::resource::Cause::Restored),
+                cause: Some(configurator_resource::Cause::Restored),
                 message,
                 attempts: 0,
                 time: now.to_string(),

@@ -9,6 +9,7 @@ use configurator_core::handler::WatchEvent;
 use configurator_core::request::ObjectRef;
 use configurator_core::retry::Attempts;
 use configurator_core::run::{Chain, Pause, RunEnd, RunMember};
+use configurator_tasks::{TaskKind, if_some};
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
 use futures::stream::FuturesUnordered;
@@ -18,7 +19,6 @@ use crate::run::object_records::Inspection;
 use crate::run::object_status::is_being_deleted;
 use crate::sets::Unattended;
 use crate::shards::{ConfiguratorClaim, Permit};
-use crate::tasks::{TaskKind, if_some};
 
 /// The maximum number of concurrent inspections.
 const MAX_ACTIVE: usize = 4;

@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use configurator_cluster::objects;
 use configurator_core::fault::{Fault, Reaction};
 use configurator_core::request::ObjectRef;
 use configurator_core::run::host_failure;
@@ -12,7 +13,6 @@ use futures::StreamExt as _;
 use kube::ResourceExt as _;
 use tokio::sync::Semaphore;
 
-use crate::objects;
 use crate::run::driver::RunContext;
 use crate::watching::informers::updates::{self, Update};
 use crate::watching::informers::{Watch, WatchError};

@@ -45,6 +45,7 @@ use std::future::ready;
 use std::pin::pin;
 use std::time::Duration;
 
+use configurator_cluster::objects::describe_error;
 use configurator_core::backoff::jittered;
 use configurator_core::configurator::Configurator;
 use configurator_core::fault::Fault;
@@ -52,6 +53,7 @@ use configurator_core::lifecycle::LedgerEntry;
 use configurator_core::request::{ObjectRef, SinkName};
 use configurator_core::restore::{self, Verdict};
 use configurator_core::time::Timestamp;
+use configurator_tasks::clock::SharedClock;
 use futures::future::BoxFuture;
 use futures::{FutureExt as _, TryStreamExt as _};
 use kube::Resource as _;
@@ -59,10 +61,8 @@ use kube::runtime::watcher::Event;
 
 use super::Worker;
 use super::watch_states::WatchStates;
-use crate::clock::SharedClock;
 use crate::deletion::finalizer::finalizer_name;
 use crate::machine::inbox::InboxEvent;
-use crate::objects::describe_error;
 use crate::watching::informers::{ObjectEvent, WatchError};
 use crate::watching::mailbox::take_output;
 use crate::watching::watched::LazyObject;
@@ -632,7 +632,7 @@ impl Worker {
         event: Box<Event<LazyObject>>,
     ) {
         // Use a list, because the ServiceAccount may lack the verb `get`.
-        let by_name = crate::objects::name_selector(&key.name);
+        let by_name = configurator_cluster::objects::name_selector(&key.name);
         let watch = self.own_watch(&self.parts.context.resource, &key.namespace, ("", &by_name));
         let exists = watch
             .pages()

@@ -263,7 +263,7 @@ impl Worker {
                     appeared_at,
                     ..observed
                 };
-                self.queue.observe_with(observed, ticks, now)
+                self.queue.observe(observed, ticks, now)
             }
             Err(error) => {
                 tracing::warn!(configurator = %self.parts.configurator.key, %error, "the host skips an object");

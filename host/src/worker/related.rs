@@ -9,12 +9,12 @@ use std::time::Duration;
 
 use configurator_core::related::{AffectedObjects, RelatedKind, Relation};
 use configurator_core::request::{ObjectRef, group_of};
+use configurator_tasks::clock::{SharedClock, sleep_until};
 use futures::future::BoxFuture;
 use futures::{FutureExt as _, Stream, StreamExt as _, stream};
 use kube::api::ApiResource;
 use kube::runtime::watcher::Event;
 
-use crate::clock::{SharedClock, sleep_until};
 use crate::watching::informers::ObjectEvent;
 use crate::watching::watched::LazyObject;
 
@@ -128,9 +128,9 @@ mod tests {
     use std::sync::Arc;
 
     use configurator_core::time::Timestamp;
+    use configurator_tasks::clock::VirtualClock;
 
     use super::*;
-    use crate::clock::VirtualClock;
 
     #[tokio::test(start_paused = true)]
     async fn changes_within_the_interval_form_one_batch() {

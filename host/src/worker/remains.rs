@@ -13,11 +13,11 @@ use configurator_core::request::ObjectRef;
 use configurator_core::restore;
 use configurator_core::run::RunMember;
 use configurator_core::time::Timestamp;
+use configurator_resource::{Cause, FailureStatus};
 use kube::ResourceExt as _;
 
 use super::listing::bounded;
 use super::{Worker, WorkerEvent};
-use crate::resource::{Cause, FailureStatus};
 use crate::run::driver::RunContext;
 use crate::run::preconditions::{CLEANUP_SKIPPED, awaits_cleanup};
 use crate::run::progress::Progress;
@@ -151,9 +151,8 @@ impl Worker {
     fn on_cleanup_state(&mut self, key: ObjectRef, uid: String, state: CleanupState) {
         let configurator = self.parts.configurator.clone();
         match state.successor {
-            None if state.is_given_up && configurator.retry.recovers => self.give_up(&key, &uid),
+            _ if state.is_given_up => self.give_up(&key, &uid),
             None => {}
-            Some(_) if state.is_given_up => self.give_up(&key, &uid),
             Some((successor, generation)) => {
                 // The host of another shard reports its own object.
                 if self.uid_of(&key) == Some(&successor) {

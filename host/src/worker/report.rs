@@ -7,10 +7,10 @@ use std::time::Duration;
 use configurator_core::queue::{CanaryObjects, DelayedObject};
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
+use configurator_resource::DelayStatus;
 use tokio::sync::watch;
 
 use super::{MAX_LISTED, Worker, WorkerReport};
-use crate::resource::DelayStatus;
 use crate::run::progress::MAX_MESSAGE;
 use crate::telemetry::events::{HostEvent, Subject};
 use crate::telemetry::observer::Notice;

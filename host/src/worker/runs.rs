@@ -16,6 +16,7 @@ use configurator_core::retry::Attempts;
 use configurator_core::run::{
     Chain, Finish, Pause, Run, RunEnd, RunMember, RunOutcome, RunStart, Step, host_failure,
 };
+use configurator_tasks::TaskKind;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
@@ -29,7 +30,6 @@ use crate::run::driver::{PausedWork, RunReport, drive};
 use crate::run::slots::{Slot, SlotEvent, SlotMailbox};
 use crate::run::turn::{TurnParts, take_turn};
 use crate::shards::Permit;
-use crate::tasks::TaskKind;
 
 /// The runs in progress.
 #[derive(Default)]

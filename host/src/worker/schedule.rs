@@ -7,16 +7,16 @@ use configurator_core::queue::schedule::PastTicks;
 use configurator_core::request::ObjectRef;
 use configurator_core::run::{RunMember, RunTrigger};
 use configurator_core::time::Timestamp;
+use configurator_tasks::TaskKind;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use tokio_util::sync::CancellationToken;
 
 use super::Worker;
 use crate::declaration::schedule::CronCalendar;
 use crate::run::driver::{RunContext, RunReport};
 use crate::shards::{ConfiguratorClaim, Permit};
-use crate::tasks::TaskKind;
 use crate::watching::watched::LazyObject;
-use tokio_util::sync::CancellationToken;
 
 /// The time between two attempts to record a tick.
 const RETRY_DELAY: Duration = Duration::from_secs(5);
@@ -157,7 +157,7 @@ async fn record(
         tokio::select! {
             biased;
             () = stop.cancelled() => return,
-            () = crate::tasks::if_some(permit.map(Permit::lost)) => return,
+            () = configurator_tasks::if_some(permit.map(Permit::lost)) => return,
             () = context.clock.sleep(RETRY_DELAY) => {}
         }
     }

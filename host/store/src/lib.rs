@@ -49,11 +49,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use bytes::Bytes;
-
 pub use error::{OpenError, StoreError, WriteError};
 pub use options::StoreOptions;
 pub use read::{Read, Visit};
-pub use redb::StorageBackend;
 pub use transaction::Transaction;
 
 /// A handle to a store. Clones share the store. Dropping the last clone releases the file.
@@ -91,9 +89,9 @@ impl Store {
     ///
     /// # Errors
     /// See [`open`](Self::open).
-    pub fn open_on(
+    pub(crate) fn open_on(
         name: &Path,
-        open: impl Fn() -> std::io::Result<Box<dyn StorageBackend>> + Send + Sync + 'static,
+        open: impl Fn() -> std::io::Result<Box<dyn redb::StorageBackend>> + Send + Sync + 'static,
         options: StoreOptions,
     ) -> Result<Self, OpenError> {
         let file = file::File::open_on(name, Box::new(open), options)?;

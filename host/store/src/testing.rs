@@ -15,7 +15,9 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
 use std::thread::JoinHandle;
 
-use crate::{OpenError, StorageBackend, Store, StoreOptions};
+use redb::{BackendError, StorageBackend};
+
+use crate::{OpenError, Store, StoreOptions};
 
 /// The number of bytes that a disk writes atomically. A larger write can be torn.
 const SECTOR_BYTES: usize = 512;
@@ -377,41 +379,41 @@ fn injected_error() -> io::Error {
 }
 
 impl StorageBackend for Handle {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         Ok(self.state()?.cache.len() as u64)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         let state = self.state()?;
         state.ensure_working()?;
         let offset = usize::try_from(offset).map_err(io::Error::other)?;
         let part = state
             .cache
             .get(offset..offset + out.len())
-            .ok_or(io::ErrorKind::UnexpectedEof)?;
+            .ok_or(io::Error::from(io::ErrorKind::UnexpectedEof))?;
         out.copy_from_slice(part);
         Ok(())
     }
 
-    fn set_len(&self, length: u64) -> io::Result<()> {
+    fn set_len(&self, length: u64) -> Result<(), BackendError> {
         let mut state = self.state()?;
         state.ensure_working()?;
         let length = usize::try_from(length).map_err(io::Error::other)?;
         if state.full && length > state.cache.len() {
-            return Err(io::ErrorKind::StorageFull.into());
+            return Err(io::Error::from(io::ErrorKind::StorageFull).into());
         }
         if state.next_fault().is_some() {
-            return Err(injected_error());
+            return Err(injected_error().into());
         }
         state.change(Change::Length(length));
         Ok(())
     }
 
-    fn sync_data(&self) -> io::Result<()> {
-        self.state()?.sync()
+    fn sync_data(&self) -> Result<(), BackendError> {
+        Ok(self.state()?.sync()?)
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         let mut state = self.state()?;
         state.ensure_working()?;
         let offset = usize::try_from(offset).map_err(io::Error::other)?;
@@ -423,7 +425,7 @@ impl StorageBackend for Handle {
         state.change(Change::Write(offset, written.to_vec()));
         match fault {
             None => Ok(()),
-            Some(_) => Err(injected_error()),
+            Some(_) => Err(injected_error().into()),
         }
     }
 }

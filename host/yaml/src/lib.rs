@@ -48,8 +48,12 @@ pub struct Document<T> {
 /// # Errors
 /// Fails if the file is malformed, exceeds one of the [`limits`], or has a document that does not fit `T`.
 pub fn read<T: DeserializeOwned>(bytes: &[u8]) -> Result<(Vec<Document<T>>, Warnings), Error> {
+    read_text(&decode(bytes)?)
+}
+
+fn read_text<T: DeserializeOwned>(text: &str) -> Result<(Vec<Document<T>>, Warnings), Error> {
     let mut documents = Vec::new();
-    let warnings = stream::read(bytes, &mut |node| {
+    let warnings = stream::read(text, &mut |node| {
         documents.push(Document {
             line: node.position.line,
             value: node.to()?,
@@ -64,8 +68,12 @@ pub fn read<T: DeserializeOwned>(bytes: &[u8]) -> Result<(Vec<Document<T>>, Warn
 /// # Errors
 /// Fails as [`read`] does, or if the file has a second document.
 pub fn read_one<T: DeserializeOwned>(bytes: &[u8]) -> Result<(T, Warnings), Error> {
+    read_one_text(&decode(bytes)?)
+}
+
+fn read_one_text<T: DeserializeOwned>(text: &str) -> Result<(T, Warnings), Error> {
     let mut value = None;
-    let warnings = stream::read(bytes, &mut |node| {
+    let warnings = stream::read(text, &mut |node| {
         if value.is_some() {
             let message =
                 "expected one document, but a second one starts here; move it to its own file";
@@ -81,7 +89,7 @@ pub fn read_one<T: DeserializeOwned>(bytes: &[u8]) -> Result<(T, Warnings), Erro
 /// Reads the only document of a file, for a caller that shows no warnings.
 ///
 /// # Errors
-/// Fails as [`read_one`] does, or if reading would lose data to a repeated key or an invalid encoding.
+/// Fails as [`read_one`] does, or if a key is repeated.
 pub fn from_slice<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Error> {
     from_str(&decode(bytes)?)
 }
@@ -91,7 +99,7 @@ pub fn from_slice<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Error> {
 /// # Errors
 /// Fails as [`read_one`] does, or if a key is repeated.
 pub fn from_str<T: DeserializeOwned>(text: &str) -> Result<T, Error> {
-    let (value, warnings) = read_one(text.as_bytes())?;
+    let (value, warnings) = read_one_text(text)?;
     warnings.refuse_repeated_key()?;
     Ok(value)
 }
@@ -101,7 +109,7 @@ pub fn from_str<T: DeserializeOwned>(text: &str) -> Result<T, Error> {
 /// # Errors
 /// Fails as [`read`] does, or if a key is repeated.
 pub fn from_multiple<T: DeserializeOwned>(text: &str) -> Result<Vec<T>, Error> {
-    let (documents, warnings) = read(text.as_bytes())?;
+    let (documents, warnings) = read_text(text)?;
     warnings.refuse_repeated_key()?;
     Ok(Vec::from_iter(
         documents.into_iter().map(|document| document.value),

@@ -5,11 +5,11 @@ use crate::error::Error;
 /// The maximum size of a file, and of the text that its aliases repeat.
 pub const MAX_BYTES: usize = 64 << 20;
 /// The maximum number of documents, not counting empty ones.
-pub const MAX_DOCUMENTS: usize = 100_000;
+pub(crate) const MAX_DOCUMENTS: usize = 100_000;
 /// The maximum number of values in the text: keys, scalars, lists and maps.
-pub const MAX_VALUES: usize = 5_000_000;
+pub(crate) const MAX_VALUES: usize = 5_000_000;
 /// The maximum number of values that aliases repeat.
-pub const MAX_ALIASED_VALUES: usize = 1_000_000;
+pub(crate) const MAX_ALIASED_VALUES: usize = 1_000_000;
 /// The maximum nesting of lists and maps, with aliases expanded.
 pub const MAX_DEPTH: usize = 128;
 
@@ -22,13 +22,13 @@ pub(crate) struct Size {
 }
 
 impl Size {
-    pub const EMPTY_COLLECTION: Self = Self {
+    pub(crate) const EMPTY_COLLECTION: Self = Self {
         values: 1,
         bytes: 0,
         depth: 1,
     };
 
-    pub fn add_child(&mut self, child: Self) {
+    pub(crate) fn add_child(&mut self, child: Self) {
         self.values += child.values;
         self.bytes += child.bytes;
         self.depth = self.depth.max(child.depth + 1);
@@ -45,7 +45,7 @@ pub(crate) struct Usage {
 }
 
 impl Usage {
-    pub fn add_document(&mut self) -> Result<(), Error> {
+    pub(crate) fn add_document(&mut self) -> Result<(), Error> {
         self.documents += 1;
         check_file(self.documents, MAX_DOCUMENTS, "documents")
     }
@@ -55,13 +55,13 @@ impl Usage {
         check_file(self.values, MAX_VALUES, "values")
     }
 
-    pub fn add_alias(&mut self, size: Size) -> Result<(), Error> {
+    pub(crate) fn add_alias(&mut self, size: Size) -> Result<(), Error> {
         self.aliased.add_child(size);
         check_repeated(self.aliased, "aliases")
     }
 
     /// Counts the value of a `<<`. Nested merges copy their entries at each level, even without aliases.
-    pub fn add_merge(&mut self, size: Size) -> Result<(), Error> {
+    pub(crate) fn add_merge(&mut self, size: Size) -> Result<(), Error> {
         self.merged.add_child(size);
         check_repeated(self.merged, "merge keys")
     }

@@ -68,7 +68,7 @@ impl<'a> Scalar<'a> {
     }
 
     /// Returns the name of this key in JSON.
-    pub fn key_name(&self) -> Cow<'a, str> {
+    pub(crate) fn key_name(&self) -> Cow<'a, str> {
         match self.meaning {
             Meaning::Bool(value) => value.to_string().into(),
             Meaning::Integer(number) => number.to_string().into(),

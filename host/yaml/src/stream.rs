@@ -6,10 +6,10 @@ use serde::de::IgnoredAny;
 use serde_saphyr::granit_parser::ErrorKind;
 
 use crate::error::{Error, Position};
+use crate::limits;
 use crate::repair::{Repairer, escape_json};
 use crate::tree::{self, Failure, FileState, Node};
 use crate::warning::Warnings;
-use crate::{encoding, limits};
 
 /// The byte order mark. Concatenated files have one at the start of each part.
 const BOM: char = '\u{feff}';
@@ -17,14 +17,16 @@ const BOM: char = '\u{feff}';
 type Visit<'v> = &'v mut dyn FnMut(&Node<'_>) -> Result<(), Error>;
 
 /// Visits each document of a file, except the empty ones.
-pub(crate) fn read(bytes: &[u8], visit: Visit<'_>) -> Result<Warnings, Error> {
-    let (text, invalid) = encoding::decode_lossy(bytes)?;
-    let mut file = FileState::default();
-    if let Some(position) = invalid {
-        file.warnings.push(position, format_args!("the text has an invalid encoding, so some characters become U+FFFD; save the file as UTF-8"));
+pub(crate) fn read(text: &str, visit: Visit<'_>) -> Result<Warnings, Error> {
+    limits::check_size(text.as_bytes())?;
+    // The parser would take a zero byte for the end of the file.
+    if let Some((before, _)) = text.split_once('\0') {
+        let message = "the file has a zero byte, so it is binary or has an unsupported encoding; save it as UTF-8 text";
+        return Err(Position::START.after(before).error(message));
     }
+    let mut file = FileState::default();
     let mut repairer = Repairer::new(text.len());
-    let (mut rest, mut position) = (&*text, Position::START);
+    let (mut rest, mut position) = (text, Position::START);
     while !rest.is_empty() {
         rest = rest.trim_start_matches(BOM);
         let json_length = json_length(rest);

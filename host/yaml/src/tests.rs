@@ -50,8 +50,8 @@ fn surprising_input_causes_a_warning() {
         [{"a":2}]
           line 2, column 5: `<<` replaces the key "a" above it; move the key below `<<` to keep it
         [{"a":1,"b":3}]
-        [{"a":1}]
-          line 2, column 6: the text has an invalid encoding, so some characters become U+FFFD; save the file as UTF-8"#]].assert_eq(&show(&files));
+        line 2, column 6: the text has an invalid encoding; save the file as UTF-8"#]]
+    .assert_eq(&show(&files));
     assert_eq!(show(&["a: 1\n".repeat(1_000)]).lines().count(), 22);
 }
 

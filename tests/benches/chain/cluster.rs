@@ -6,9 +6,9 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
+use configurator_cluster::objects::text;
 use configurator_core::run::{Call, Run};
 use configurator_guest::module::Module;
-use configurator_host::objects::text;
 use configurator_host::observer::RunObserver;
 use configurator_tests::guests;
 use configurator_tests::world::{StoreLocation, World, read};

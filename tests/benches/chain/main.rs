@@ -26,7 +26,7 @@ use configurator_core::result::SinkResponse;
 use configurator_guest::log::no_log;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::sinks::{Scope, Sink, Sinks};
+use configurator_sinks::{Scope, Sink, Sinks};
 use configurator_tests::guests;
 use configurator_tests::world::{StoreLocation, World};
 use futures::StreamExt as _;

@@ -5,8 +5,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
+use configurator_cluster::objects::text;
 use configurator_core::run::Run;
-use configurator_host::objects::text;
 use configurator_host::observer::{RunEnd, RunObserver};
 use configurator_tests::configurator::scripted;
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
@@ -95,7 +95,7 @@ pub async fn measure(figures: &mut Vec<(String, f64)>) -> Result<()> {
         .await?;
     let all_have_run = async || Ok((runs.0.load(Ordering::Relaxed) >= OWNERS).then_some(()));
     until(all_have_run).await?;
-    let configurators = configurator_host::objects::api(
+    let configurators = configurator_cluster::objects::api(
         &client,
         "configurator.dev/v1alpha1",
         "ClusterConfigurator",

@@ -5,9 +5,9 @@
 use std::sync::Arc;
 
 use anyhow::{Context as _, Result};
+use configurator_cluster::objects::text;
 use configurator_core::layers::Write;
-use configurator_host::objects::text;
-use configurator_host::sinks::configstore::ConfigStore;
+use configurator_sinks::configstore::ConfigStore;
 use configurator_tests::world::World;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use kube::Client;

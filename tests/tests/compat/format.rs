@@ -12,7 +12,7 @@ const REFUSAL: &str = "has format version 3, but this program reads only version
 
 #[test]
 fn a_new_data_folder_gets_the_version_and_opens_again() -> Result<()> {
-    let fixture = Fixture::unpack(&[])?;
+    let fixture = Fixture::of("68d71fbf", &[])?;
     for _ in 0..2 {
         fixture.host().arg("--until-settled").succeeds()?;
         assert_eq!(fixture.read("data/format-version")?, "2\n");
@@ -22,7 +22,7 @@ fn a_new_data_folder_gets_the_version_and_opens_again() -> Result<()> {
 
 #[test]
 fn a_data_folder_of_an_unknown_format_is_refused_and_unchanged() -> Result<()> {
-    let fixture = Fixture::unpack(&["embedded"])?;
+    let fixture = Fixture::of("68d71fbf", &["embedded"])?;
     let data = fixture.path("data");
     for (marker, expected) in [("3\n", REFUSAL), ("", "is not a version number")] {
         fs::write(data.join("format-version"), marker)?;
@@ -40,7 +40,7 @@ fn a_data_folder_of_an_unknown_format_is_refused_and_unchanged() -> Result<()> {
 
 #[test]
 fn a_newer_folder_of_recordings_is_refused_and_unchanged() -> Result<()> {
-    let fixture = Fixture::unpack(&["embedded"])?;
+    let fixture = Fixture::of("68d71fbf", &["embedded"])?;
     let folder = fixture.path("recordings");
     fs::write(folder.join("format-version"), "3")?;
     let before = checksums(&folder)?;
@@ -63,7 +63,7 @@ fn a_newer_folder_of_recordings_is_refused_and_unchanged() -> Result<()> {
 
 #[test]
 fn a_newer_recording_is_refused_by_its_version_whatever_its_fields() -> Result<()> {
-    let fixture = Fixture::unpack(&[])?;
+    let fixture = Fixture::of("68d71fbf", &[])?;
     fs::write(fixture.path("run.json"), r#"{"calls": 7, "version": 2}"#)?;
     let printed = fixture.program("replay").arg("run.json").fails()?;
     assert!(printed.contains("it has version 2"), "{printed}");

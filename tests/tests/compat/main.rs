@@ -1,4 +1,4 @@
-//! Everything that users of a release rely on keeps working. The fixtures are in `tests/compat`.
+//! The programs of the latest release keep working, and the stored data of every release opens. The fixtures are in `tests/compat`.
 
 #![allow(
     clippy::unwrap_used,
@@ -13,7 +13,3 @@ mod first;
 mod format;
 mod modules;
 mod released;
-
-/// Runs the unit tests of a released project, after the edit that the upgrade guide names for today's Node.js.
-const NPM_TEST: &str =
-    "sed -i 's/node --test node_modules/node node_modules/' package.json; npm install; npm test";

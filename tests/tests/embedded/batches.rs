@@ -1,7 +1,7 @@
 //! One failing object in a batch does not affect the others.
 
 use anyhow::Result;
-use configurator_host::resource::ClusterConfigurator;
+use configurator_resource::ClusterConfigurator;
 use configurator_tests::world::World;
 use kube::api::Api;
 use serde_json::{Value, json};

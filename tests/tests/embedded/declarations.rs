@@ -3,8 +3,8 @@
 use anyhow::{Context as _, Result};
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::modules::ModuleDirectory;
-use configurator_host::resource::ClusterConfigurator;
+use configurator_modules::ModuleDirectory;
+use configurator_resource::ClusterConfigurator;
 use configurator_tests::configurator::configurator;
 use configurator_tests::guests;
 use configurator_tests::world::{StoreLocation, World};

@@ -40,7 +40,6 @@ fn scenario(folder: &TempDir, spec: &str) -> Result<Scenario> {
       kubernetes: [{{apiGroups: [''], resources: [configmaps], namespaces: ['*'], verbs: [apply, get]}}]
       extension: [{{extensions: [dns], targets: ['*'], verbs: [upsert]}}]
 {spec}
-recovery: true
 extensions: [{{extension: dns}}]
 objects:
 - {{apiVersion: v1, kind: ConfigMap, metadata: {{name: web, namespace: default}}}}

@@ -8,7 +8,7 @@ use anyhow::Result;
 use async_trait::async_trait;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::Write;
-use configurator_host::sinks::configstore::Fence;
+use configurator_sinks::configstore::Fence;
 use configurator_tests::configurator;
 use configurator_tests::endpoint::Endpoint;
 use configurator_tests::fake_module_source::FakeModuleSource;

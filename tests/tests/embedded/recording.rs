@@ -12,9 +12,10 @@ use configurator_core::request::Operation;
 use configurator_guest::log::no_log;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::recording::{
-    DEFAULT_RECORDINGS_SIZE, MODULES, MatchMode, Recorder, Recording, ReplayOutcome, module_path,
+use configurator_host::internal::recording::{
+    DEFAULT_RECORDINGS_SIZE, MODULES, MatchMode, Recording, ReplayOutcome, module_path,
 };
+use configurator_host::recording::Recorder;
 use configurator_tests::configurator;
 use configurator_tests::guests;
 use configurator_tests::machine::{Machine, definition};
@@ -180,7 +181,7 @@ async fn a_recording_can_be_replayed_and_contains_no_secret() -> Result<()> {
         // placeholder of the same length.
         assert!(recording.calls.iter().all(|call| call.has_placeholders));
         assert!(recording.calls.iter().all(|call| call.results.len() == 1));
-        let replayed = recording.replay(&guest, &module, MatchMode::Bytes);
+        let replayed = recording.replay(&guest, &module, MatchMode::Bytes, &[]);
         assert_eq!(replayed, ReplayOutcome::default());
     }
     Ok(())
@@ -312,9 +313,9 @@ async fn a_new_module_that_exceeds_a_limit_is_a_difference() -> Result<()> {
         .build();
     for module in [endless, deep] {
         let module = guest.load_blocking(&module, "other")?;
-        let replayed = recording.replay(&guest, &module, MatchMode::Values);
+        let replayed = recording.replay(&guest, &module, MatchMode::Values, &[]);
         assert_eq!((replayed.differences.len(), replayed.not_compared), (2, 0));
-        let same = recording.replay(&guest, &module, MatchMode::Bytes);
+        let same = recording.replay(&guest, &module, MatchMode::Bytes, &[]);
         assert_eq!((same.differences.len(), same.not_compared), (0, 2));
         let mut limited = recording.clone();
         for call in &mut limited.calls {
@@ -325,7 +326,7 @@ async fn a_new_module_that_exceeds_a_limit_is_a_difference() -> Result<()> {
         }
         let other = crate::fixture::Guest::new().build();
         let other = guest.load_blocking(&other, "another")?;
-        let replayed = limited.replay(&guest, &other, MatchMode::Values);
+        let replayed = limited.replay(&guest, &other, MatchMode::Values, &[]);
         assert_eq!((replayed.differences.len(), replayed.not_compared), (0, 2));
     }
     Ok(())
@@ -340,7 +341,7 @@ fn check_replays(folder: &Path, module: &str) -> Result<Vec<Recording>> {
     let recordings = found.iter().map(|path| Recording::read(path));
     let recordings: Vec<Recording> = recordings.collect::<Result<_, _>>()?;
     for recording in &recordings {
-        let replayed = recording.replay(&guest, &module, MatchMode::Bytes);
+        let replayed = recording.replay(&guest, &module, MatchMode::Bytes, &[]);
         assert_eq!(replayed, ReplayOutcome::default());
     }
     Ok(recordings)
@@ -537,7 +538,6 @@ async fn check_scenario(configurator: &Value) -> Result<()> {
         String::from_utf8_lossy(&accepted.stdout)
     );
     assert!(simulate(false)?.status.success());
-    assert!(fs::read_to_string(&scenario)?.contains("recovery: true"));
     let golden = fs::read_to_string(scenarios.path().join("seen.golden.yaml"))?;
     let recording = Recording::read(&found[0])?;
     let output = recording.calls[1].result.as_ref().unwrap();
@@ -586,7 +586,7 @@ async fn cached_and_live_reads_are_recorded_and_replayed() -> Result<()> {
                 .all(|result| !result.query_objects.is_empty())
         );
         assert_eq!(
-            recording.replay(&guest, &module, MatchMode::Bytes),
+            recording.replay(&guest, &module, MatchMode::Bytes, &[]),
             ReplayOutcome::default()
         );
     }

@@ -4,7 +4,7 @@ mod held;
 mod unclaimed;
 
 use anyhow::Result;
-use configurator_host::restore::{Options, Outcome, carry_over};
+use configurator_host::internal::restore::{Options, Outcome, carry_over};
 use configurator_tests::configurator;
 use configurator_tests::endpoint::Endpoint;
 use configurator_tests::machine::{Machine, definition, step, steps};
@@ -94,7 +94,7 @@ impl Site {
         } else {
             "default"
         };
-        configurator_host::objects::api_for(
+        configurator_cluster::objects::api_for(
             self.servers.cluster.client.clone(),
             &resource,
             namespace,

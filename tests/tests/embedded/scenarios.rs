@@ -39,11 +39,6 @@ fn every_scenario_matches_its_golden_file() -> Result<()> {
         assert!(files.len() >= min_count, "{folder} has lost scenarios");
         for file in files {
             let scenario = read(&file)?;
-            assert!(
-                scenario.recovery || scenario.has_short_form(),
-                "{} lacks `recovery: true`",
-                scenario.name()
-            );
             for problem in simulator.play(&scenario)?.problems(&scenario)? {
                 failures.push(format!("{}: {problem}", scenario.name()));
             }
@@ -67,7 +62,6 @@ fn a_scenario_is_deterministic() -> Result<()> {
 }
 
 const SMALL: &str = r#"
-recovery: true
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator
@@ -173,7 +167,7 @@ fn an_unplayable_scenario_reports_the_reason() {
     check(
         |text| text + "surprise: 1\n",
         expect![
-            "FOLDER/small.yaml: line 18, column 1: unknown field `surprise`, expected one of `description`, `configurator`, `modules`, `workloads`, `recovery`, `maxCallsPerInstant`, `seed`, `start`, `limit`, `manifests`, `objects`, `config`, `secrets`, `http`, `extensions`, `exec`, `logs`, `reviews`, `serverVersion`, `faults`, `steps`, `expect`"
+            "FOLDER/small.yaml: line 17, column 1: unknown field `surprise`, expected one of `description`, `configurator`, `modules`, `workloads`, `recovery`, `maxCallsPerInstant`, `seed`, `start`, `limit`, `manifests`, `objects`, `config`, `secrets`, `http`, `extensions`, `exec`, `logs`, `reviews`, `serverVersion`, `faults`, `steps`, `expect`"
         ],
     );
     check(

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use anyhow::Result;
 use configurator_apiserver::ApiServerOptions;
+use configurator_cluster::objects;
 use configurator_host::call_mode::CallMode;
-use configurator_host::clock::{Clock as _, VirtualClock};
-use configurator_host::objects;
 use configurator_host::shards::Sharding;
+use configurator_tasks::clock::{Clock as _, VirtualClock};
 use configurator_tests::world::{Servers, StoreLocation, World, apply};
 use kube::Client;
 use serde_json::{Value, json};

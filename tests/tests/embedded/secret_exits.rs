@@ -14,7 +14,7 @@ use configurator_core::request::Operation;
 use configurator_core::result::{HttpResponse, SinkResponse};
 use configurator_core::run::{Call, Run, RunEnd};
 use configurator_host::observer::RunObserver;
-use configurator_host::sinks::{Scope, Sink};
+use configurator_sinks::{Scope, Sink};
 use configurator_tests::world::{StoreLocation, World};
 use configurator_tests::{configurator, machine};
 use kube::api::ListParams;

@@ -1,7 +1,8 @@
 //! Stored resources that the host cannot read, because another version's CRD admitted them.
 
 use anyhow::Result;
-use configurator_host::{objects, resource};
+use configurator_cluster::objects;
+use configurator_resource as resource;
 use configurator_tests::configurator::{configurator, make_machine};
 use configurator_tests::world::World;
 use kube::api::DeleteParams;

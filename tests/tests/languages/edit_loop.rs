@@ -161,8 +161,8 @@ fn a_scenario_without_stages_needs_only_the_workloads() -> Result<()> {
     )?;
     project.edit(
         "scenarios/a-namespace-appears.yaml",
-        "recovery:",
-        "workloads: true\nrecovery:",
+        "\nexpect:",
+        "\nworkloads: true\nexpect:",
     )?;
     let simulate = project
         .program("simulate")

@@ -13,7 +13,7 @@ use configurator_guest::module::Module;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
 use configurator_guest::source::Interpreters;
-use configurator_host::modules::chart;
+use configurator_modules::chart;
 use configurator_tests::guests;
 use configurator_tiers::CHARTS;
 use serde_json::{Value, json};

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::Result;
-use configurator_host::modules::ModuleDirectory;
+use configurator_modules::ModuleDirectory;
 use configurator_simulator::Simulator;
 use configurator_simulator::scenario::Scenario;
 use configurator_tests::guests;

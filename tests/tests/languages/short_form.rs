@@ -188,7 +188,6 @@ fn rules_hold_only_in_the_namespace_of_the_object() -> Result<()> {
 #[test]
 fn a_part_without_an_effect_fails_only_the_short_form() -> Result<()> {
     let scenario = "
-recovery: true
 faults: [{request: configmap shop/a, kind: ApiServerUnavailable, times: 2}]
 http: [{url: 'https://a.test'}]
 reviews: [{kind: SubjectAccessReview, status: {alowed: true}}]

@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use configurator_core::backoff::{mix, spread};
-use configurator_host::sinks::configstore::{ConfigStore as _, EmbeddedConfigStore};
-use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore as _};
+use configurator_sinks::configstore::{ConfigStore as _, EmbeddedConfigStore};
+use configurator_sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore as _};
 use configurator_store::{Store, StoreOptions};
 use configurator_tests::program::Program;
 use configurator_tests::{guests, program};

@@ -9,7 +9,6 @@ use crate::kubectl::Cluster;
 use crate::sandbox::{Sandbox, mask_durations};
 
 const SCENARIO: &str = "
-recovery: true
 configurator: operator.yaml
 objects:
   - {apiVersion: v1, kind: Namespace, metadata: {name: shop}}

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::{ChildStdin, Command, Output, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_host::sinks::configstore::{ConfigStore as _, EmbeddedConfigStore};
+use configurator_sinks::configstore::{ConfigStore as _, EmbeddedConfigStore};
 use configurator_tests::program::{Program, Running, SECRET_KEY};
 use expect_test::expect;
 

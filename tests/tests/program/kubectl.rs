@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use anyhow::{Context as _, Result, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use configurator_host::resource::ClusterConfigurator;
+use configurator_resource::ClusterConfigurator;
 use configurator_tests::guests;
 use configurator_tests::program::{Running, WAIT_TIMEOUT, target_path, until};
 use expect_test::expect;

@@ -71,31 +71,6 @@ fn json_logs_have_exactly_one_object_on_each_line() -> Result<()> {
 }
 
 #[test]
-fn a_filter_may_name_the_targets_of_the_first_release() -> Result<()> {
-    let sandbox = Sandbox::new()?;
-    sandbox.write(
-        "idle.yaml",
-        r"
-apiVersion: configurator.dev/v1alpha1
-kind: ClusterConfigurator
-metadata: {name: idle}
-spec:
-  watch: {apiVersion: v1, kind: Namespace, fieldSelector: metadata.name=absent}
-  module: {file: scripted.wasm}
-  chain: {phases: [{name: root}]}
-",
-    )?;
-    let arguments = "-f idle.yaml --until-settled --log configurator_host::controller::worker=info";
-    let logged = String::from_utf8(sandbox.host(arguments).output()?.stderr)?;
-    assert!(
-        logged.contains("every object has been processed"),
-        "{logged}"
-    );
-    assert!(!logged.contains("started"), "{logged}");
-    Ok(())
-}
-
-#[test]
 fn handlers_cannot_forge_lines() -> Result<()> {
     let sandbox = Sandbox::new()?;
     sandbox.write(
@@ -161,9 +136,7 @@ fn logs_contain_no_secrets() -> Result<()> {
 
 /// Returns the values of all secrets in a sandbox.
 pub fn secret_values(sandbox: &Sandbox) -> Result<Vec<String>> {
-    use configurator_host::sinks::secretstore::{
-        EmbeddedSecretStore, SealingKey, SecretStore as _,
-    };
+    use configurator_sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore as _};
     let key = SealingKey::from_text(SECRET_KEY, "the test")?;
     let runtime = tokio::runtime::Runtime::new()?;
     runtime.block_on(async {

@@ -90,7 +90,6 @@ fn skipped_and_empty_paths_are_reported() -> Result<()> {
 #[test]
 fn a_scenario_reads_folders_and_lists_and_reports_what_it_skips() -> Result<()> {
     let scenario = "
-recovery: true
 configurator: idle.yml
 manifests: [objects]
 expect:

@@ -63,7 +63,7 @@ fn each_call_is_replayed_and_explored_in_its_own_module() -> Result<()> {
     .assert_eq(&sandbox.program("replay", "runs").succeeds()?);
     sandbox.write(
         "scenario.yaml",
-        "{recovery: true, configurator: mixed.yaml, manifests: [owner.yaml]}",
+        "{configurator: mixed.yaml, manifests: [owner.yaml]}",
     )?;
     sandbox.write("scenario.golden.yaml", "runs: []")?;
     sandbox

@@ -165,15 +165,23 @@ fn an_unreadable_or_unplayable_scenario_does_not_block_others() -> Result<()> {
 }
 
 #[test]
-fn a_scenario_without_recovery_passes_with_a_warning() -> Result<()> {
+fn a_scenario_cannot_turn_recovery_off() -> Result<()> {
     let sandbox = sandbox()?;
     let file = "scenarios/a-pod-appears.yaml";
-    sandbox.write(file, &sandbox.read(file)?.replace("recovery: true", ""))?;
-    let simulate = sandbox
-        .program("simulate", ARGUMENTS)
-        .args("--filter a-pod");
-    expect!["warning: without `recovery: true`, the host handles failures differently than on a cluster; set it in these scenarios, and run again with --update: a-pod-appears"]
-        .assert_eq(simulate.succeeds()?.lines().last().unwrap());
+    let text = sandbox.read(file)?;
+    let simulate = || {
+        sandbox
+            .program("simulate", ARGUMENTS)
+            .args("--filter a-pod")
+    };
+    sandbox.write(file, &format!("recovery: true\n{text}"))?;
+    assert!(!simulate().succeeds()?.contains("warning"));
+    sandbox.write(file, &format!("recovery: false\n{text}"))?;
+    let printed = simulate().fails()?;
+    assert!(
+        printed.contains("a-pod-appears.yaml: recovery: the host always recovers"),
+        "{printed}"
+    );
     Ok(())
 }
 

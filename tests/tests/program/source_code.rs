@@ -3,8 +3,8 @@
 use std::fs;
 
 use anyhow::Result;
-use configurator_host::modules::source_code::encode;
-use configurator_host::resource::LanguageSpec;
+use configurator_modules::source_code::encode;
+use configurator_resource::LanguageSpec;
 use configurator_tests::program::Program;
 use expect_test::expect;
 
@@ -87,10 +87,7 @@ fn one_file_runs_and_its_runs_replay() -> Result<()> {
     for line in ["inspect operator.yaml", "inspect main.py"] {
         assert!(run(line)?.contains(&digest("original")), "{line}");
     }
-    sandbox.write(
-        "scenario.yaml",
-        "{recovery: true, configurator: operator.yaml}",
-    )?;
+    sandbox.write("scenario.yaml", "{configurator: operator.yaml}")?;
     sandbox.write("scenario.golden.yaml", "runs: []")?;
     run("simulate scenario.yaml --update")?;
     assert!(
@@ -98,6 +95,34 @@ fn one_file_runs_and_its_runs_replay() -> Result<()> {
             .read("scenario.golden.yaml")?
             .contains("module: extra")
     );
+    Ok(())
+}
+
+#[test]
+fn printed_manifests_keep_every_character() -> Result<()> {
+    let sandbox = sandbox()?;
+    let title = "שלום\u{200f}! \u{202e}a\u{2028}b\u{61c}";
+    let parameters = format!(
+        "  parameters: {}\n  modules:",
+        serde_json::json!({"title": title})
+    );
+    edit(
+        &sandbox,
+        "  modules:",
+        &parameters.replace('\u{2028}', "\\u2028"),
+    )?;
+    for line in ["pack -f operator.yaml", "validate --expand operator.yaml"] {
+        let printed = program(&sandbox, line).succeeds()?;
+        let objects: Vec<serde_json::Value> = configurator_yaml::from_multiple(&printed)?;
+        let found = objects
+            .iter()
+            .find(|object| object["kind"] == "Configurator");
+        assert_eq!(
+            found.unwrap()["spec"]["parameters"]["title"],
+            title,
+            "{line}"
+        );
+    }
     Ok(())
 }
 

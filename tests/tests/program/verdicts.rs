@@ -1,12 +1,12 @@
 //! `validate`, `run`, the CRDs and the host agree on which manifests are valid.
 
 use anyhow::Result;
-use configurator_host::declaration::policy::{Policy, selector};
-use configurator_host::declaration::{self, FlowSet};
-use configurator_host::objects::{self, items, text};
-use configurator_host::resource::command::Command;
-use configurator_host::resource::policy::ConfiguratorPolicy;
-use configurator_host::resource::{self, flow};
+use configurator_cluster::objects::{self, items, text};
+use configurator_host::internal::declaration::policy::{Policy, selector};
+use configurator_host::internal::declaration::{self, FlowSet};
+use configurator_resource::command::Command;
+use configurator_resource::policy::ConfiguratorPolicy;
+use configurator_resource::{self as resource, flow};
 use configurator_tests::world::World;
 use configurator_tiers::cases;
 use kube::api::PatchParams;

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context as _, Result};
+use configurator_cluster::objects::{api_for, if_exists, text};
 use configurator_core::backoff::mix;
-use configurator_host::objects::{api_for, if_exists, text};
-use configurator_host::sinks::secretstore::SecretStore;
+use configurator_sinks::secretstore::SecretStore;
 use configurator_tests::polling;
 use configurator_tests::world::WAIT_TIMEOUT;
 use kube::api::{ApiResource, DynamicObject, ListParams, Patch, PatchParams, PostParams};

@@ -7,7 +7,6 @@ use std::path::Path;
 use anyhow::Result;
 
 use crate::book::Book;
-use crate::compat::public_items;
 use crate::conda::Package;
 use crate::stages::Stages;
 use crate::{cargo, languages};
@@ -33,7 +32,6 @@ pub fn run(stages: &mut Stages) -> Result<()> {
             "warnings",
         ])
     })?;
-    stages.run("public items", public_items::check)?;
     stages.run("documentation", || {
         // With the examples, the dependencies have the same features as for clippy, so cargo does not check them again.
         cargo::run_with(

@@ -20,7 +20,7 @@ use anyhow::{Result, ensure};
 
 use self::staging::Staging;
 use crate::prerequisites::{self, CURL, GO, NODE, PYTHON, SHELLCHECK, SKOPEO, UMOCI};
-use crate::{cache, compat, languages, packages};
+use crate::{cache, languages, last_release, packages};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 const IS_LINUX: bool = cfg!(target_os = "linux");
@@ -63,7 +63,7 @@ pub fn debug_image() -> Result<PathBuf> {
 /// Builds an image with the program of the last release, and without built-in modules. Returns its archive.
 pub fn released_image() -> Result<PathBuf> {
     test_image("released-image", |staging| {
-        image::assemble(staging, &compat::last_released_program()?, &[])
+        image::assemble(staging, &last_release::program()?, &[])
     })
 }
 

@@ -19,19 +19,18 @@ use crate::prerequisites::{
 };
 use crate::release::Release;
 use crate::stages::Stages;
-use crate::{cargo, compat, cross, fuzz, languages, lint, packages};
+use crate::{cargo, cross, fuzz, languages, lint, packages};
 
 type Check = fn() -> Result<()>;
 
 /// The areas of the full tier that are not a single run of Rust tests.
-const CHECKS: [(&str, Check); 7] = [
+const CHECKS: [(&str, Check); 6] = [
     ("sdks", test_sdks),
     ("features", check_features),
     ("fuzz", fuzz::run),
     ("packaging", rehearse_release),
     ("platforms", cross::check),
     ("versions", test_versions),
-    ("api", compat::check_api),
 ];
 
 /// Runs the quick tier or the full tier.
@@ -185,9 +184,7 @@ fn describe_left_out(selection: &Selection, tier: Tier) -> String {
     }
     if tier != Tier::Full {
         let command = Tier::Full.command();
-        text += &format!(
-            "  full counts, fuzzing, packaging, other platforms, and the comparison of the API: `{command}`\n"
-        );
+        text += &format!("  full counts, fuzzing, packaging and other platforms: `{command}`\n");
     }
     text
 }

@@ -112,7 +112,7 @@ impl Need {
             Self::Browser => &[CHROMIUM, NODE],
             Self::Prometheus => &[PROMETHEUS],
             Self::Clients => &[GO, JAVA, MAVEN, PYTHON],
-            Self::Release => &[GIT],
+            Self::Release => &[GIT, PYTHON],
             Self::Postgres => &[CURL],
             Self::Node => &node::TOOLS,
         }

@@ -12,7 +12,9 @@ use super::need::{Need, Tier};
 use crate::controlplane::{self, Servers};
 use crate::go::Optimize;
 use crate::stages::Stages;
-use crate::{chainsaw, compat, guests, helm, kubectl, languages, node, registry_tools, release};
+use crate::{
+    chainsaw, guests, helm, kubectl, languages, last_release, node, registry_tools, release,
+};
 
 /// The paths that the folder of third-party manifests must contain.
 const MANIFESTS: [&str; 2] = ["online-boutique.yaml", "kube-prometheus/manifests"];
@@ -100,7 +102,8 @@ pub fn prepare(
         })?;
     }
     if needs.contains(&Need::Release) {
-        stages.run("released programs", compat::released_programs)?;
+        stages.run("released program", last_release::build)?;
+        languages::released_python_venv()?;
     }
     if needs.contains(&Need::Postgres) {
         variables.extend(stages.run("PostgreSQL", controlplane::install_postgres)?);

@@ -11,7 +11,7 @@ use crate::{files, workspace};
 
 /// Matches code that does I/O, awaits, or reads a clock.
 const IO_OR_CLOCK: &str = r"std::(fs|env|process|thread)\b|TcpStream|TcpListener|UdpSocket|(SystemTime|Instant|Timestamp|Zoned)::now|async fn|\.await\b";
-/// The sources of the host crate, and of the crates that it re-exports.
+/// The sources of the host crate, and of the crates below it that do I/O.
 const HOST: [&str; 7] = [
     "host/cluster/src",
     "host/modules/src",
@@ -98,7 +98,6 @@ fn no_new_file_decodes_with_loss() {
         host/sinks/src/kubernetes/exec/faults.rs
         host/sinks/src/secretstore/embedded.rs
         host/sinks/src/warnings.rs
-        host/src/declaration/manifest_files.rs
         host/src/effects/endpoints/echo.rs
         host/src/effects/endpoints/sigv4.rs
         host/src/recording/placeholder.rs
@@ -213,6 +212,23 @@ fn the_program_prints_in_one_place() {
     );
     check(&["host"], r"terminal::(\{[^}]*)?[A-Z]{3}", expect![""]);
     check(&["host"], "quick_junit", expect!["host/cli/src/junit.rs"]);
+}
+
+#[test]
+fn the_program_serializes_what_it_prints_in_one_place() {
+    // Use `Serialized`, which only `output::data` can print. The others put the text into a file of their own format.
+    check(
+        &["host/cli/src"],
+        r"(json|yaml)::to_(string|writer)",
+        expect![[r#"
+            host/cli/src/from_chart/files.rs
+            host/cli/src/recordings/archive.rs
+            host/cli/src/serialized.rs
+            host/cli/src/store/archive.rs
+            host/cli/src/test/html.rs
+            host/cli/src/test/mutation.rs
+            host/cli/src/test/report.rs"#]],
+    );
 }
 
 #[test]
@@ -410,20 +426,17 @@ fn only_the_host_and_the_preview_import_the_reconcilers() {
         let modules = BTreeSet::from_iter(modules.filter(|module| *module != imported));
         Vec::from_iter(modules).join(" ")
     };
-    assert_eq!(importers("configurator"), "controller host preview");
-    assert_eq!(importers("controller"), "");
+    assert_eq!(importers("configurator"), "host internal preview");
 }
 
 #[test]
 fn the_host_imports_its_modules_from_their_folders() {
     // An import through a re-export of `lib.rs` would hide a cycle between folders.
-    let crates = "clock cluster modules network objects resource sinks tasks";
     for (path, text) in sources("host/src") {
         for module in imported_modules(&text) {
             let place = workspace().join("host/src").join(&module);
             let is_direct = place.exists() || place.with_extension("rs").exists();
-            let is_crate = crates.split(' ').any(|name| name == module);
-            assert!(is_direct || is_crate, "{path} imports crate::{module}");
+            assert!(is_direct, "{path} imports crate::{module}");
         }
     }
 }
@@ -439,7 +452,7 @@ fn the_modules_of_the_host_follow_the_documented_layers() {
     };
     for (path, text) in sources("host/src") {
         let module = path.split(['/', '.']).nth(2).unwrap();
-        if matches!(module, "lib" | "controller") {
+        if matches!(module, "lib" | "internal") {
             continue;
         }
         let own = row_of(module).unwrap_or_else(|| panic!("no layer has {module}"));
@@ -452,7 +465,7 @@ fn the_modules_of_the_host_follow_the_documented_layers() {
 
 #[test]
 fn log_targets_omit_the_private_folders() {
-    // A filter such as `configurator_host::executor=debug` names the public path, but the default target has the folder.
+    // A filter such as `configurator_host::executor=debug` has no folder, but the default target has it.
     let logs = Regex::new(r"\b(trace|debug|info|warn|error|\w+_span)!\(\s*(.*)").unwrap();
     for folder in ["effects", "records", "telemetry", "watching"] {
         for (path, text) in sources(&format!("host/src/{folder}")) {
@@ -537,7 +550,7 @@ fn the_yaml_crate_has_no_io_or_clock() {
 
 #[test]
 fn only_the_yaml_crate_uses_a_yaml_library() {
-    // The lock file lists the dependencies of tests too. The sources of `released-rust` are frozen.
+    // The lock file lists the dependencies of tests too.
     let lock = fs::read_to_string(workspace().join("Cargo.lock")).unwrap();
     let library = Regex::new(r#"(?m)^ ".*(saphyr|granit|ya?ml)"#).unwrap();
     let users = lock.split("[[package]]").filter(|package| {
@@ -545,7 +558,7 @@ fn only_the_yaml_crate_uses_a_yaml_library() {
             && library.is_match(&package.replace("configurator-yaml", ""))
     });
     let names = Vec::from_iter(users.filter_map(|package| package.split('"').nth(1)));
-    assert_eq!(names, ["configurator-yaml", "released-rust"]);
+    assert_eq!(names, ["configurator-yaml"]);
 }
 
 #[test]
@@ -716,22 +729,23 @@ fn crates_depend_on_each_other_as_the_diagram_shows() {
         configurators/website: sdk
         configurators/workload-config: sdk
         configurators/workloads: sdk
-        host: apiserver background cluster core files guest modules network resource schema sinks store tasks yaml
+        host: apiserver background cluster core etcd files guest modules network resource schema sinks store tasks vault yaml
         host/apiserver: background schema store yaml
         host/background:
         host/build: files
-        host/cli: apiserver background build console core etcd files guest host schema simulator store vault yaml
+        host/cli: apiserver background build cluster console core etcd files guest host migrate modules network resource schema simulator sinks store tasks vault yaml
         host/cluster: core files network tasks yaml
-        host/console: core files guest host yaml
+        host/console: cluster core files guest host modules resource tasks yaml
         host/core:
         host/etcd: core files network sinks store
         host/files:
         host/guest: background core wasmtime
+        host/migrate: cluster core host resource schema sinks
         host/modules: cluster core files guest network resource
         host/network: core files
         host/resource: core
         host/schema:
-        host/simulator: apiserver core files guest host store yaml
+        host/simulator: apiserver cluster core files guest host modules resource sinks store tasks yaml
         host/sinks: background cluster core files network store
         host/store: files
         host/tasks: core

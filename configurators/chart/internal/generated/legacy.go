@@ -22,14 +22,6 @@ func (s State) NeedsLabels() bool {
 	})
 }
 
-// DependsOnLabels reports whether release 0.3.0 could confuse the draws.
-func (s State) DependsOnLabels() bool {
-	return slices.ContainsFunc(s.Draws, func(d draw) bool {
-		all := slices.Concat(d.Places, d.Former)
-		return len(all) > 0 && !slices.ContainsFunc(all, func(at place) bool { return at.Label == "" })
-	})
-}
-
 // reproducedBy returns a test for whether the draw of a call site has given all its fields their previous texts.
 func (r *run) reproducedBy(guess *pass) func(*call, *draw) bool {
 	pinned := replacer(r.State.Pins, guess.substitutes)

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// format changes whenever an earlier host would misread a record. Only a record whose values depend on labels needs the second.
+	// format changes whenever an earlier host would misread a record.
 	format = 2
 	// maxStored is the limit of the secret store.
 	maxStored = 1 << 20
@@ -104,11 +104,7 @@ func (s Stored) Update(name secretstore.Secret, record Record) (configurator.Ope
 	if err := errors.Join(err, writer.Close()); err != nil {
 		return nil, err
 	}
-	number := 1
-	if record.Generated.DependsOnLabels() {
-		number = format
-	}
-	value, err := json.Marshal(envelope{strconv.Itoa(number) + ":" + base64.StdEncoding.EncodeToString(packed.Bytes()), record.Secrets})
+	value, err := json.Marshal(envelope{strconv.Itoa(format) + ":" + base64.StdEncoding.EncodeToString(packed.Bytes()), record.Secrets})
 	if len(value) > maxStored || len(plain) > maxPlain {
 		return nil, fmt.Errorf("the release is too large: its record has %d KiB, or %d KiB compressed, and the limits are %d and %d; "+
 			"turn parts of the chart off, or move its CustomResourceDefinitions to crds/", len(plain)>>10, len(value)>>10, maxPlain>>10, maxStored>>10)

@@ -23,9 +23,9 @@ func TestStates(t *testing.T) {
 	intact := string(write.(configurator.SecretOperation).Value.(configurator.JSON))
 	for value, want := range map[string]State{
 		intact:                                   Intact,
-		strings.Replace(intact, `"1:`, `"3:`, 1): Newer,
+		strings.Replace(intact, `"2:`, `"3:`, 1): Newer,
 		intact[:len(intact)-10] + `"}`:           Damaged,
-		strings.Replace(intact, `"1:`, `"x:`, 1): Damaged,
+		strings.Replace(intact, `"2:`, `"x:`, 1): Damaged,
 		`"text"`:                                 Damaged,
 		`{}`:                                     Damaged,
 	} {

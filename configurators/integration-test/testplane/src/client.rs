@@ -4,10 +4,8 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 use std::time::Duration;
 
-use configurator_sdk::bindings::configurator::handler::requests::{
-    ExtensionRequest, KubernetesResourceRequest, KubernetesVerb,
-};
 use configurator_sdk::http::Http;
+use configurator_sdk::operation::{ExtensionRequest, KubernetesResourceRequest, KubernetesVerb};
 use configurator_sdk::{ErrorKind, Input, Operation, Output, Request};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use configurator_sdk::EventType;
-use configurator_sdk::bindings::configurator::handler::requests::KubernetesVerb;
+use configurator_sdk::operation::KubernetesVerb;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 

@@ -1,7 +1,7 @@
 //! The metrics that the host keeps about a Configurator, and the times at which objects become ready.
 
-use configurator_sdk::bindings::configurator::handler::requests::KubernetesVerb;
 use configurator_sdk::extension::Extension;
+use configurator_sdk::operation::KubernetesVerb;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 

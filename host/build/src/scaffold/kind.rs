@@ -53,14 +53,12 @@ impl CustomKind {
     }
 
     /// Returns the group, the kind and the plural.
-    #[doc(hidden)]
     #[must_use]
     pub fn names(&self) -> [&str; 3] {
         [&self.group, &self.kind, &self.plural]
     }
 
     /// Returns the English plural of any kind, in lower case.
-    #[doc(hidden)]
     #[must_use]
     pub fn plural_of(kind: &str) -> String {
         plural_of(kind)

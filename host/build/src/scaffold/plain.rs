@@ -16,7 +16,6 @@ impl Scaffold {
     ///
     /// # Errors
     /// Fails like [`create`](Self::create).
-    #[doc(hidden)]
     pub fn create_plain(&self, kind: Option<&CustomKind>) -> Result<Vec<PathBuf>, BuildError> {
         // The name is that of no package.
         name::check(&self.name, Language::C)?;

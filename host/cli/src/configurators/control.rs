@@ -4,10 +4,10 @@ use std::process::ExitCode;
 
 use anyhow::{Result, ensure};
 use clap::Args;
+use configurator_cluster::objects;
 use configurator_console::queries::control;
 use configurator_core::request::ObjectRef;
-use configurator_host::objects;
-use configurator_host::resource::Configurator;
+use configurator_resource::Configurator;
 use kube::Client;
 
 use super::ConfiguratorArgs;

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use configurator_cluster::objects::{items, text};
 use configurator_console::queries::hosts::{self, message, reason};
 use configurator_core::evidence::{Doubt, Evidence};
 use configurator_core::request::ObjectRef;
-use configurator_host::objects::{items, text};
-use configurator_host::resource;
+use configurator_resource as resource;
 use futures::{StreamExt as _, stream};
 use kube::Client;
 use kube::api::DynamicObject;

@@ -6,7 +6,7 @@ use anyhow::Result;
 use clap::Args;
 use configurator_console::queries::events::{is_of_another, last_seen, occurrences};
 use configurator_core::request::ObjectRef;
-use configurator_host::resource::Configurator;
+use configurator_resource::Configurator;
 use k8s_openapi::api::core::v1::Event;
 use kube::ResourceExt as _;
 use kube::api::{Api, ListParams};
@@ -73,7 +73,7 @@ fn row(event: &Event) -> Row<7> {
         name: text(&object.name),
     };
     Row {
-        name: configurator_host::resource::key_of(event).to_string(),
+        name: configurator_resource::key_of(event).to_string(),
         cells: [
             last_seen(event).map_or_else(String::new, |time| format!("{time:.0}")),
             text(&event.type_),

@@ -4,10 +4,10 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::Args;
+use configurator_cluster::objects::{self, items, text};
 use configurator_core::evidence::Doubt;
-use configurator_host::objects::{self, items, text};
-use configurator_host::resource::key_of;
-use configurator_host::resource::{ClusterConfigurator, Configurator};
+use configurator_resource::key_of;
+use configurator_resource::{ClusterConfigurator, Configurator};
 use kube::api::{ApiResource, DynamicObject, ListParams, TypeMeta};
 use serde_json::Value;
 

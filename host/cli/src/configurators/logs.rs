@@ -17,6 +17,7 @@ use super::{ConfiguratorArgs, explain};
 use crate::escape::Escaped;
 use crate::host_pods::HostPodsArgs;
 use crate::output;
+use crate::serialized::Serialized;
 
 /// Print log lines.
 #[derive(Args)]
@@ -138,7 +139,7 @@ impl LogsArgs {
 
     fn print(&self, line: &Line) -> Result<()> {
         match self.json {
-            true => output::data(&(serde_json::to_string(line)? + "\n")),
+            true => output::data(&Serialized::json_line(line)?),
             false => outln!("{}", Escaped(line)),
         }
         Ok(())

@@ -12,9 +12,9 @@ pub mod status;
 
 use anyhow::{Result, anyhow, bail};
 use clap::Args;
+use configurator_cluster::objects;
 use configurator_core::request::ObjectRef;
-use configurator_host::objects;
-use configurator_host::resource::{self, Configurator};
+use configurator_resource::{self as resource, Configurator};
 use kube::Client;
 
 use crate::connection::NamespaceArgs;

@@ -5,8 +5,8 @@ use std::process::ExitCode;
 use anyhow::{Result, ensure};
 use clap::Args;
 use configurator_console::queries::control::patch;
-use configurator_host::deletion::holders::{self, Holder, KINDS_ANNOTATION, kind_name};
-use configurator_host::end_conditions;
+use configurator_host::internal::deletion::holders::{self, Holder, KINDS_ANNOTATION, kind_name};
+use configurator_host::internal::end_conditions;
 use kube::ResourceExt as _;
 use serde_json::json;
 

@@ -8,11 +8,12 @@ use configurator_console::queries::hosts;
 use configurator_console::queries::sets::{configurator_of, hold_of};
 use configurator_core::evidence::Doubt;
 use configurator_core::request::ObjectRef;
-use configurator_host::resource::{self, Configurator, ConfiguratorStatus, StageStatus};
+use configurator_resource::{self as resource, Configurator, ConfiguratorStatus, StageStatus};
 use serde_json::Value;
 
 use super::{ConfiguratorArgs, doubts};
 use crate::escape::Escaped;
+use crate::serialized::Serialized;
 use crate::style::{NAME, WAITING};
 use crate::table::table;
 
@@ -48,12 +49,8 @@ pub fn status(args: &StatusArgs) -> Result<ExitCode> {
                 let held = held_objects(client, &found).await;
                 out!("{}{held}", describe(&found, &doubts));
             }
-            Format::Json => crate::output::data(
-                &(serde_json::to_string_pretty(&manifest(&found, &doubts)?)? + "\n"),
-            ),
-            Format::Yaml => {
-                crate::output::data(&configurator_yaml::to_string(&manifest(&found, &doubts)?)?)
-            }
+            Format::Json => crate::output::data(&Serialized::json(&manifest(&found, &doubts)?)?),
+            Format::Yaml => crate::output::data(&Serialized::yaml(&manifest(&found, &doubts)?)?),
         }
         Ok(ExitCode::SUCCESS)
     })
@@ -190,7 +187,7 @@ fn describe(configurator: &Configurator, doubts: &[Doubt]) -> String {
 fn summary(status: &ConfiguratorStatus) -> Vec<[String; 2]> {
     let retrying = match status.retrying.len() {
         0 => String::new(),
-        listed @ configurator_host::worker::MAX_LISTED.. => {
+        listed @ configurator_host::internal::worker::MAX_LISTED.. => {
             format!("{listed} or more retrying, ")
         }
         listed => format!("{listed} retrying, "),

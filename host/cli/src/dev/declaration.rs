@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use configurator_host::objects;
+use configurator_cluster::objects;
 use serde_json::Value;
 
 use crate::manifests::{self, Manifest};

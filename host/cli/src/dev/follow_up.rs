@@ -14,7 +14,7 @@ use configurator_background::platform::own_program;
 use configurator_build::{BuildError, Language};
 use configurator_core::count::counted;
 use configurator_guest::options::GuestOptions;
-use configurator_host::modules::MAX_MODULE_SIZE;
+use configurator_modules::MAX_MODULE_SIZE;
 use configurator_simulator::Simulator;
 use configurator_simulator::scenario::Scenario;
 use rustix::process::{Pid, Signal, getpid, kill_process_group};

@@ -11,7 +11,7 @@ use configurator_guest::bytes::ModuleBytes;
 use configurator_guest::functions::CompiledFunctions;
 use configurator_guest::load::LoadError;
 use configurator_guest::module::Module;
-use configurator_host::modules::MAX_MODULE_SIZE;
+use configurator_modules::MAX_MODULE_SIZE;
 use tokio::sync::watch;
 
 use super::changes::{Change, Changes};

@@ -16,9 +16,9 @@ use configurator_console::queries::machines::position_of;
 use configurator_core::machine::phase::PhaseKind;
 use configurator_core::machine::state::State;
 use configurator_core::request::ObjectRef;
-use configurator_host::clock::{Clock as _, SystemClock};
-use configurator_host::resource::command::CommandPhase;
-use configurator_host::resource::key_of;
+use configurator_resource::command::CommandPhase;
+use configurator_resource::key_of;
+use configurator_tasks::clock::{Clock as _, SystemClock};
 use kube::{Client, ResourceExt};
 use serde_json::json;
 
@@ -55,7 +55,7 @@ pub struct Object {
 pub struct RequesterArgs {
     /// User to record as the requester. Default: the user that the API server authenticates, or else the current shell user. The admission
     /// policy for Commands accepts only the authenticated user.
-    #[arg(long, alias = "by", value_name = "USER")]
+    #[arg(long, value_name = "USER")]
     requested_by: Option<String>,
     /// Do not wait for the host to respond.
     #[arg(long)]
@@ -274,7 +274,7 @@ async fn send_command(
     let key = target.key(&object.object)?;
     let found = target.get(&key).await?;
     let uid = found.uid().unwrap_or_default();
-    let verb = configurator_host::objects::text(&spec, "/verb").to_owned();
+    let verb = configurator_cluster::objects::text(&spec, "/verb").to_owned();
     let target = commands::Target {
         configurator: &target.configurator.key,
         resource: &target.resource,

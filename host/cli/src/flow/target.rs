@@ -7,10 +7,10 @@ use configurator_core::companion::companion_namespace;
 use configurator_core::configurator::{Configurator, MachineMode, StateLocation};
 use configurator_core::machine::state::State;
 use configurator_core::request::{ObjectRef, api_version};
-use configurator_host::declaration::{self, FlowSet};
-use configurator_host::machine::{config_map_name, read_unverified};
-use configurator_host::resource::flow::{ClusterFlow, Flow};
-use configurator_host::resource::{ClusterConfigurator, Stored};
+use configurator_host::internal::declaration::{self, FlowSet};
+use configurator_host::internal::machine::{config_map_name, read_unverified};
+use configurator_resource::flow::{ClusterFlow, Flow};
+use configurator_resource::{ClusterConfigurator, Stored};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Api, ApiResource, DynamicObject, ListParams};
 use kube::core::{GroupVersionKind, NamespaceResourceScope};
@@ -122,7 +122,7 @@ impl Target {
     }
 
     pub(super) fn api(&self, namespace: &str) -> Api<DynamicObject> {
-        configurator_host::objects::api_for(self.client.clone(), &self.resource, namespace)
+        configurator_cluster::objects::api_for(self.client.clone(), &self.resource, namespace)
     }
 
     pub(super) async fn get(&self, key: &ObjectRef) -> anyhow::Result<DynamicObject> {

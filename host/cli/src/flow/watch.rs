@@ -4,11 +4,11 @@ use std::pin::pin;
 use std::time::Duration;
 
 use anyhow::{Result, bail};
+use configurator_cluster::objects::describe_error;
 use configurator_core::configurator::StateLocation;
 use configurator_core::machine::phase::PhaseKind;
 use configurator_core::request::ObjectRef;
-use configurator_host::clock::{Clock as _, SystemClock};
-use configurator_host::objects::describe_error;
+use configurator_tasks::clock::{Clock as _, SystemClock};
 use futures::StreamExt as _;
 use kube::runtime::watcher::{Config, Error, Event};
 use kube::runtime::{WatchStreamExt as _, watcher};

@@ -135,7 +135,6 @@ spec:
         let Self { group, kind, .. } = self;
         Ok(format!(
             r#"description: The sample becomes ready, and a restart of the host changes nothing
-recovery: true
 workloads: true
 manifests: [../crd.yaml, ../stand-ins.yaml, ../sample.yaml]
 steps:

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 use configurator_guest::chart::is_chart;
-use configurator_host::modules::chart;
-use configurator_host::modules::oci::{Reference, parse_reference};
+use configurator_modules::chart;
+use configurator_modules::oci::{Reference, parse_reference};
 
 use crate::registry::{self, Access};
 

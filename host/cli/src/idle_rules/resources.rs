@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use configurator_host::objects::text;
+use configurator_cluster::objects::text;
 use kube::Client;
 use kube::discovery::{Discovery, Scope};
 

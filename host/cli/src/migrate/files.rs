@@ -2,16 +2,16 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::Result;
-use configurator_host::compat::upgrade_capabilities;
-use configurator_host::manifest_files;
-use configurator_host::resource::flow::resource_of;
-use configurator_simulator::compat::Converter;
+use anyhow::{Context as _, Result, anyhow};
+use configurator_host::internal::manifest_files;
+use configurator_migrate::{upgrade_capabilities, upgrade_manifests, upgrade_scenario};
+use configurator_resource::flow::resource_of;
 use configurator_simulator::scenario::Scenario;
 use serde_json::Value;
 
 use crate::input;
-use crate::manifests::{Manifest, convert_old};
+use crate::manifests::Manifest;
+use crate::serialized::Serialized;
 use crate::validate::rules::{Rules, is_own};
 
 /// Prints the current form of manifests, scenarios and policy files. Prints nothing if any document has none.
@@ -29,8 +29,7 @@ pub(super) fn print(paths: &[PathBuf]) -> Result<()> {
         !documents.is_empty(),
         "found no documents; pass manifests, scenarios or policy files"
     );
-    convert_old(&mut documents)?;
-    let mut texts = Vec::new();
+    convert(&mut documents)?;
     let rules = Rules::new(&documents)?;
     for document in &mut documents {
         if is_own(document) {
@@ -49,9 +48,22 @@ pub(super) fn print(paths: &[PathBuf]) -> Result<()> {
                 document.name()
             ));
         }
-        texts.push(configurator_yaml::to_string(&document.object)?);
     }
-    crate::output::data(&texts.join("---\n"));
+    let objects = documents.iter().map(|document| &document.object);
+    crate::output::data(&Serialized::yaml_stream(objects)?);
+    Ok(())
+}
+
+/// Converts the resources among the documents.
+fn convert(documents: &mut [Manifest]) -> Result<()> {
+    let mut objects = Vec::from_iter(documents.iter_mut().map(|document| document.object.take()));
+    upgrade_manifests(&mut objects).map_err(|error| {
+        let file = documents.get(error.index).map(|document| &*document.file);
+        anyhow!("{}: {error}", file.unwrap_or(Path::new("")).display())
+    })?;
+    for (document, object) in documents.iter_mut().zip(objects) {
+        document.object = object;
+    }
     Ok(())
 }
 
@@ -88,7 +100,9 @@ fn read(file: &Path) -> Result<Vec<Manifest>> {
                     input::name(file) == file,
                     "a scenario refers to the files around it; pass its path instead of `-`"
                 );
-                Converter::of(&Scenario::read(file)?).document(file, &mut object)?;
+                let configurators = Scenario::read(file)?.configurators().unwrap_or_default();
+                upgrade_scenario(&mut object, configurators.first().unwrap_or(&Value::Null))
+                    .with_context(|| file.display().to_string())?;
             } else if let Err(error) = crate::policy::parse(input::name(file), object.clone()) {
                 input::warn(format_args!(
                     "a document without a `kind` counts as a policy, but {error}; check its spelling"

@@ -8,9 +8,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_host::compat::migration::{Migration, has_old_scope};
-use configurator_host::recording::create_folder;
-use configurator_host::sinks::configstore::ClaimedStore;
+use configurator_host::internal::recording::create_folder;
+use configurator_migrate::{Migration, has_old_scope};
+use configurator_sinks::configstore::ClaimedStore;
 use configurator_store::{Store, StoreOptions, format};
 
 use super::{MigrationOptions, review};
@@ -20,8 +20,6 @@ use crate::stores::{Layout, Location, Stores};
 
 /// The subfolder that keeps the old files.
 pub(super) const BACKUP: &str = "backup-18dd30a";
-/// Log filters of users may name this target.
-const LOG_TARGET: &str = "configurator_cli::compat::folder";
 /// The subfolder for the working copy.
 const STAGING: &str = "migrating";
 pub(super) const API: &str = "cluster.redb";
@@ -39,16 +37,12 @@ pub fn migrate_at_start(settings: &Settings) -> Result<()> {
         .filter(|_| !settings.is_cluster())
         && data.join(API).exists()
         && !data.join(format::MARKER).exists()
-        && !migrate(
-            settings,
-            data,
-            MigrationOptions::default(),
-            |warning| tracing::warn!(target: LOG_TARGET, "{warning}"),
-        )?
+        && !migrate(settings, data, MigrationOptions::default(), |warning| {
+            tracing::warn!("{warning}")
+        })?
         .is_empty()
     {
         tracing::warn!(
-            target: LOG_TARGET,
             "migrated the data folder from release 0.0.1; the old files are in {}",
             data.join(BACKUP).display()
         );

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, HashSet};
 
 use anyhow::{Result, bail, ensure};
+use configurator_cluster::objects::text;
 use configurator_core::request::ObjectRef;
-use configurator_host::modules::source_code::text_in_manifest;
-use configurator_host::objects::text;
-use configurator_host::resource::Configurator;
+use configurator_modules::source_code::text_in_manifest;
+use configurator_resource::Configurator;
 use kube::core::{Selector, SelectorExt as _};
 use serde_json::Value;
 

@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use configurator_core::service_account::ServiceAccount;
-use configurator_host::permissions::{Permissions, RuleTarget, Scope};
+use configurator_host::internal::permissions::{Permissions, RuleTarget, Scope};
 use serde::Serialize;
 
 use super::{AllPermissions, RbacArgs};
+use crate::serialized::Serialized;
 
 /// The maximum length of a comment line.
 const WIDTH: usize = 110;
@@ -58,7 +59,7 @@ fn manifests_for(
     permissions: &Permissions,
     name: &str,
     account: &ServiceAccount,
-) -> anyhow::Result<Vec<String>> {
+) -> anyhow::Result<Vec<Serialized>> {
     let mut documents = Vec::new();
     for (scope, granted) in &permissions.granted {
         let (role, binding, metadata) = match scope {
@@ -79,13 +80,13 @@ fn manifests_for(
                 },
             ),
         };
-        documents.push(configurator_yaml::to_string(&Role {
+        documents.push(Serialized::yaml(&Role {
             api_version: RBAC,
             kind: role,
             metadata: metadata.clone(),
             rules: merged_rules(granted),
         })?);
-        documents.push(configurator_yaml::to_string(&Binding {
+        documents.push(Serialized::yaml(&Binding {
             api_version: RBAC,
             kind: binding,
             metadata,
@@ -106,7 +107,11 @@ fn manifests_for(
 
 impl AllPermissions {
     /// Renders all roles and bindings. `owner` names their Configurator, if they are separate.
-    pub(super) fn manifests(&self, args: &RbacArgs, owner: Option<&str>) -> anyhow::Result<String> {
+    pub(super) fn manifests(
+        &self,
+        args: &RbacArgs,
+        owner: Option<&str>,
+    ) -> anyhow::Result<Serialized> {
         let name = &args.name;
         let suffix = owner
             .map(|owner| format!(":for:{owner}"))
@@ -125,11 +130,17 @@ impl AllPermissions {
             let name = format!("{name}-{}{suffix}", account.name);
             documents.extend(manifests_for(permissions, &name, account)?);
         }
-        Ok(format!("{}{}", self.comments(), documents.join("---\n")))
+        Ok(Serialized::join(
+            [
+                Serialized::verbatim(self.comments()),
+                Serialized::join(documents, "---\n"),
+            ],
+            "",
+        ))
     }
 
     /// Renders the permissions as values for the Helm chart.
-    pub(super) fn values(&self, owner: Option<&str>) -> anyhow::Result<String> {
+    pub(super) fn values(&self, owner: Option<&str>) -> anyhow::Result<Serialized> {
         let mut rbac = Values {
             finalizers: self
                 .finalizers
@@ -157,13 +168,15 @@ impl AllPermissions {
         }
         let values = match owner {
             // Helm merges maps with those of the last release, but replaces lists.
-            Some(owner) => configurator_yaml::to_string(&BTreeMap::from([(
-                format!("rbac:for:{owner}"),
-                [rbac],
-            )]))?,
-            None => configurator_yaml::to_string(&BTreeMap::from([("rbac", rbac)]))?,
+            Some(owner) => {
+                Serialized::yaml(&BTreeMap::from([(format!("rbac:for:{owner}"), [rbac])]))?
+            }
+            None => Serialized::yaml(&BTreeMap::from([("rbac", rbac)]))?,
         };
-        Ok(format!("{}{values}", self.comments()))
+        Ok(Serialized::join(
+            [Serialized::verbatim(self.comments()), values],
+            "",
+        ))
     }
 
     fn comments(&self) -> String {

@@ -6,7 +6,7 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::path::{Component, Path};
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_host::recording::{INDEX, IndexEntry, create_folder, module_path};
+use configurator_host::internal::recording::{INDEX, IndexEntry, create_folder, module_path};
 use tar::{Archive, Builder, Header};
 use tempfile::NamedTempFile;
 

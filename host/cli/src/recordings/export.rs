@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
-use configurator_host::recording::Index;
+use configurator_host::internal::recording::Index;
 use serde_json::json;
 
 use super::archive;

@@ -10,7 +10,7 @@ use std::process::{ExitCode, Stdio};
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use configurator_core::count::counted;
-use configurator_host::declaration::parse_bytes;
+use configurator_host::internal::declaration::parse_bytes;
 
 use super::archive;
 use super::filter::FilterArgs;

@@ -1,7 +1,7 @@
 //! The option that selects recordings.
 
 use clap::Args;
-use configurator_host::recording::IndexEntry;
+use configurator_host::internal::recording::IndexEntry;
 
 /// A selection of recordings.
 #[derive(Args)]

@@ -10,10 +10,11 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
-use configurator_host::recording::{Index, Recording};
+use configurator_host::internal::recording::{Index, Recording};
 
 use self::filter::FilterArgs;
 use crate::listing::{Listing, OutputArgs, Row};
+use crate::serialized::Serialized;
 use crate::style::{FAINT, NAME};
 
 /// Work with recordings.
@@ -116,7 +117,7 @@ fn to_scenario(
     configurator: &str,
 ) -> anyhow::Result<ExitCode> {
     let scenario = Recording::read(recording)?.to_scenario(configurator);
-    let text = configurator_yaml::to_string(&scenario)?;
+    let text = Serialized::yaml(&scenario)?;
     let Some(output) = output else {
         crate::output::data(&text);
         return Ok(ExitCode::SUCCESS);

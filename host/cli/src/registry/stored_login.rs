@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::Context as _;
-use configurator_host::modules::oci::{Login, LoginError, Reference};
+use configurator_modules::oci::{Login, LoginError, Reference};
 use docker_credential::{CredentialRetrievalError, DockerCredential};
 use serde_json::{Value, json};
 

@@ -6,21 +6,22 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use configurator_background::platform::own_program;
+use configurator_cluster::Cluster;
 use configurator_guest::code_size::CodeLimits;
 use configurator_guest::compiler::{Compiler, CompilerLimits, CompilerProcess};
 use configurator_guest::functions::CompiledFunctions;
 use configurator_guest::options::GuestOptions;
-use configurator_host::clock::SystemClock;
-use configurator_host::cluster::Cluster;
 use configurator_host::host::{Host, HostBuilder};
-use configurator_host::modules::oci::{CaCertificates, Registries, RegistryOptions};
-use configurator_host::modules::{
+use configurator_host::internal::recording::create_folder;
+use configurator_host::recording::Recorder;
+use configurator_host::testplane::{FaultMode, TestSupport};
+use configurator_modules::oci::{CaCertificates, Registries, RegistryOptions};
+use configurator_modules::{
     ConfigMaps, DEFAULT_COPIES_SIZE, ModuleCopies, ModuleDirectory, ModulePolicy, ModuleSources,
 };
-use configurator_host::network::EgressPolicy;
-use configurator_host::recording::{Recorder, create_folder};
-use configurator_host::sinks::http::HttpOptions;
-use configurator_host::testplane::{FaultMode, TestSupport};
+use configurator_network::EgressPolicy;
+use configurator_sinks::http::HttpOptions;
+use configurator_tasks::clock::SystemClock;
 use kube::Client;
 
 use crate::settings::RegistrySettings;

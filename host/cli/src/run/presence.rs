@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::objects::apply_patch;
 use configurator_host::host::Host;
-use configurator_host::objects::apply_patch;
-use configurator_host::shards::leases::{GROUP_LABEL, UNSHARDED_LABEL};
+use configurator_host::internal::shards::leases::{GROUP_LABEL, UNSHARDED_LABEL};
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use kube::api::PatchParams;
@@ -82,7 +82,7 @@ impl Writer {
             if let Ok(Err(error)) = timeout(interval, self.write(Some(&holder))).await
                 && !std::mem::replace(&mut has_warned, true)
             {
-                let error = configurator_host::objects::describe_error(&error);
+                let error = configurator_cluster::objects::describe_error(&error);
                 tracing::warn!(
                     error,
                     "cannot renew the Lease of this host, so commands and the console may not notice the host; it needs create and patch for leases in the namespace {}",

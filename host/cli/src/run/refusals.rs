@@ -2,7 +2,7 @@
 
 use anyhow::{Result, bail};
 use configurator_core::request::ObjectRef;
-use configurator_host::resource;
+use configurator_resource as resource;
 use kube::Client;
 
 /// The reasons for which `validate` also refuses a Configurator.

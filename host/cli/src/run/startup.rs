@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use configurator_host::{cluster, objects};
+use configurator_cluster as cluster;
+use configurator_cluster::objects;
 use kube::Client;
 
 use crate::cluster_store::{self, Access};

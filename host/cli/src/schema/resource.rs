@@ -1,9 +1,9 @@
 //! Schemas that derive from the CustomResourceDefinitions, and their translation from OpenAPI to JSON Schema.
 
 use anyhow::{Context as _, Result};
-use configurator_host::objects::text;
-use configurator_host::resource::definitions;
-use configurator_host::testplane::{INTEGRATION_TEST, LOAD_TEST};
+use configurator_cluster::objects::text;
+use configurator_host::internal::testplane::{INTEGRATION_TEST, LOAD_TEST};
+use configurator_resource::definitions;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use schemars::Schema;
 use schemars::generate::SchemaSettings;

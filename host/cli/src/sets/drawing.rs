@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 
 use anyhow::bail;
 use configurator_console::queries::sets::{members, unlisted_state};
-use configurator_host::resource::object_set::{MemberStatus, ObjectSet, ObjectSetStatus};
+use configurator_resource::object_set::{MemberStatus, ObjectSet, ObjectSetStatus};
 
 use crate::escape::Escaped;
 use crate::style::{BAD, FAINT, GOOD, NAME, Style, WAITING};
@@ -202,7 +202,7 @@ impl<'a> Line<'a> {
 
 #[cfg(test)]
 mod tests {
-    use configurator_host::resource::object_set::MAX_LISTED_MEMBERS;
+    use configurator_resource::object_set::MAX_LISTED_MEMBERS;
     use expect_test::{Expect, expect};
     use serde_json::json;
 

@@ -10,8 +10,8 @@ use std::process::ExitCode;
 use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand};
 use configurator_console::queries::sets::{configurator_of, join_pages};
-use configurator_host::resource::key_of;
-use configurator_host::resource::object_set::ObjectSet;
+use configurator_resource::key_of;
+use configurator_resource::object_set::ObjectSet;
 use kube::api::{Api, ListParams};
 use kube::{Client, ResourceExt as _};
 

@@ -2,7 +2,7 @@
 
 use std::cell::LazyCell;
 
-use configurator_host::objects::items;
+use configurator_cluster::objects::items;
 use figment::Figment;
 use figment::providers::{Env, Serialized};
 use figment::value::Value;
@@ -14,7 +14,7 @@ use super::{Settings, names};
 pub fn merge(mut settings: Figment, ignored: &[String]) -> Figment {
     let schema = LazyCell::new(schema);
     for (name, text) in Env::prefixed(names::PREFIX).iter() {
-        let name = crate::compat::settings::variable(name.as_str().to_owned());
+        let name = name.as_str().to_owned();
         if names::is_for_settings(&name) && !ignored.contains(&name) {
             let setting = name.replace("__", ".");
             settings = settings.merge(Serialized::default(

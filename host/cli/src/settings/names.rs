@@ -139,7 +139,6 @@ pub fn unknown(variables: impl IntoIterator<Item = String>) -> anyhow::Result<Un
             .get(PREFIX.len()..)
             .unwrap_or_default()
             .to_ascii_lowercase();
-        let name = crate::compat::settings::variable(name);
         if known.is_empty() {
             known = all();
         }

@@ -3,7 +3,7 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 
-use configurator_host::network::InternalHost;
+use configurator_network::InternalHost;
 use serde::{Deserialize, Serialize};
 
 /// The etcd settings: the table `[etcd]` in the file, or `CONFIGURATOR_ETCD__…` in the environment.

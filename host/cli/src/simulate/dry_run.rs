@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context as _, Result};
-use configurator_host::cluster::race::Race;
-use configurator_host::objects::{self, text};
+use configurator_cluster::objects::{self, text};
+use configurator_cluster::race::Race;
 use k8s_openapi::api::authorization::v1::{
     ResourceAttributes, SelfSubjectAccessReview, SelfSubjectAccessReviewSpec,
 };

@@ -7,9 +7,9 @@ use std::path::Path;
 use anyhow::{Context as _, Result, anyhow, ensure};
 use configurator_core::digest::digest_of;
 use configurator_core::document::Document;
-use configurator_host::sinks::cipher::Cipher;
-use configurator_host::sinks::random::random;
-use configurator_host::sinks::secretstore::Secret;
+use configurator_sinks::cipher::Cipher;
+use configurator_sinks::random::random;
+use configurator_sinks::secretstore::Secret;
 use serde::{Deserialize, Serialize};
 
 use super::contents::Contents;

@@ -5,8 +5,8 @@ use std::fmt;
 
 use anyhow::Result;
 use configurator_core::partition::NAMESPACES;
-use configurator_host::sinks::configstore::is_host_key;
-use configurator_host::sinks::secretstore::{STATE_KEY, Secret};
+use configurator_sinks::configstore::is_host_key;
+use configurator_sinks::secretstore::{STATE_KEY, Secret};
 
 use super::for_each;
 use super::installation::Installation;

@@ -2,7 +2,7 @@
 
 use clap::{Args, ValueEnum};
 use configurator_core::partition::is_namespace;
-use configurator_host::store_restore::{Decisions, OnConflict};
+use configurator_host::internal::store_restore::{Decisions, OnConflict};
 
 #[derive(Args)]
 #[command(next_help_heading = "Decisions about the stores")]

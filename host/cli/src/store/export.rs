@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
-use configurator_host::clock::{Clock as _, SystemClock};
+use configurator_tasks::clock::{Clock as _, SystemClock};
 
 use super::archive::{Archive, Origin, read_passphrase};
 use super::contents::Contents;

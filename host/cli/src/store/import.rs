@@ -8,8 +8,8 @@ use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use configurator_core::layers::Write;
 use configurator_core::partition::{Partition, strip_partition};
-use configurator_host::sinks::configstore::is_host_key;
-use configurator_host::sinks::secretstore::{STATE_KEY, is_host_secret};
+use configurator_sinks::configstore::is_host_key;
+use configurator_sinks::secretstore::{STATE_KEY, is_host_secret};
 
 use super::archive::{Archive, Origin, read_passphrase};
 use super::contents::Contents;

@@ -6,10 +6,11 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
-use configurator_host::shards::leases::GROUP_LABEL;
-use configurator_host::sinks::configstore::{ClaimedStore, ConfigStore, is_host_record};
-use configurator_host::sinks::secretstore::SecretStore;
-use configurator_host::{cluster, objects};
+use configurator_cluster as cluster;
+use configurator_cluster::objects;
+use configurator_host::internal::shards::leases::GROUP_LABEL;
+use configurator_sinks::configstore::{ClaimedStore, ConfigStore, is_host_record};
+use configurator_sinks::secretstore::SecretStore;
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::ListParams;

@@ -3,7 +3,7 @@
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use configurator_core::glob;
-use configurator_host::reseal::{Candidate, Review};
+use configurator_host::internal::reseal::{Candidate, Review};
 
 use super::for_each;
 use super::installation::{Installation, InstallationArgs};

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
-use configurator_host::objects::{self, ObjectError, items, text};
-use configurator_host::testplane::{API_VERSION, TestKind};
+use configurator_cluster::objects::{self, ObjectError, items, text};
+use configurator_host::internal::testplane::{API_VERSION, TestKind};
 use futures::StreamExt as _;
 use futures::stream::BoxStream;
 use indicatif::ProgressBar;

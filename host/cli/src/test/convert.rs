@@ -17,7 +17,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, ensure};
 use clap::Args;
-use configurator_host::testplane::INTEGRATION_TEST;
+use configurator_host::internal::testplane::INTEGRATION_TEST;
 
 use self::configuration::Configurations;
 use self::discovery::Source;
@@ -29,6 +29,7 @@ use super::suite::Suite;
 use crate::errors::explain;
 use crate::input::documents;
 use crate::manifests::Manifest;
+use crate::serialized::Serialized;
 use crate::style::FAINT;
 use crate::validate::test::Checker;
 
@@ -132,12 +133,8 @@ fn write_all(args: &ConvertArgs) -> anyhow::Result<(usize, Vec<PathBuf>)> {
             refuse(&format!("the IntegrationTest would be invalid: {error}"));
             continue;
         }
-        let yaml = namespace
-            .iter()
-            .chain([&test.object])
-            .map(configurator_yaml::to_string)
-            .collect::<Result<Vec<_>, _>>()?;
-        configurator_files::write(&test.file, yaml.join("---\n"))
+        let yaml = Serialized::yaml_stream(namespace.iter().chain([&test.object]))?;
+        configurator_files::write(&test.file, yaml)
             .with_context(|| format!("cannot write {}", test.file.display()))?;
         files.push(test.file);
     }

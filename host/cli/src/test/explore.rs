@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use anyhow::Context as _;
+use configurator_cluster::objects::items;
 use configurator_core::request::SinkName;
-use configurator_host::objects::items;
-use configurator_host::testplane::{INTEGRATION_TEST, RequestClass};
+use configurator_host::internal::testplane::{INTEGRATION_TEST, RequestClass};
 use configurator_simulator::explore::{FaultSearch, Strategy};
 use futures::{StreamExt as _, future, stream};
 use serde_json::{Value, json};
@@ -19,6 +19,7 @@ use super::report::{Outcome, Verdict};
 use super::runner::Runner;
 use super::sandbox::{Attempt, Requests};
 use super::suite::Suite;
+use crate::serialized::Serialized;
 use crate::style::{BAD, GOOD, WAITING};
 
 /// The number of replays that must fail before the search reports a combination of faults.
@@ -208,7 +209,7 @@ impl Search<'_> {
             .and_then(|()| {
                 configurator_files::write(
                     &file,
-                    configurator_yaml::to_string(&test).map_err(std::io::Error::other)?,
+                    Serialized::yaml(&test).map_err(std::io::Error::other)?,
                 )
             })
             .with_context(|| format!("cannot write {}", file.display()))?;

@@ -1,6 +1,6 @@
 //! Renders test outcomes as one HTML file, without scripts or links to other files.
 
-use configurator_host::objects::{items, text};
+use configurator_cluster::objects::{items, text};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use plotters::prelude::*;
 use serde_json::{Value, json};

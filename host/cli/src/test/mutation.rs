@@ -5,11 +5,11 @@ use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use configurator_cluster::objects::text;
 use configurator_core::backoff::mix;
 use configurator_core::desired::DesiredEntry;
 use configurator_core::handler::HandlerOutput;
 use configurator_core::request::Request;
-use configurator_host::objects::text;
 use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use anyhow::ensure;
 use clap::{Args, ValueEnum};
-use configurator_host::network::InternalHost;
+use configurator_network::InternalHost;
 
 use crate::connection::ConnectionArgs;
 

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use configurator_host::objects::text;
+use configurator_cluster::objects::text;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

@@ -4,8 +4,8 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::PathBuf;
 
 use anyhow::ensure;
-use configurator_host::objects::text;
-use configurator_host::testplane::TestKind;
+use configurator_cluster::objects::text;
+use configurator_host::internal::testplane::TestKind;
 use serde_json::Value;
 
 use super::case::Case;

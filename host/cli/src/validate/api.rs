@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use anyhow::Result;
-use configurator_host::objects::{self, ObjectError, text};
+use configurator_cluster::objects::{self, ObjectError, text};
 use kube::Client;
 use kube::api::{PatchParams, ValidationDirective};
 use serde_json::{Value, json};

@@ -3,12 +3,12 @@
 use std::collections::HashMap;
 
 use anyhow::{Result, ensure};
-use configurator_host::declaration::policy::{Policy, selector};
-use configurator_host::declaration::{self, FlowSet};
-use configurator_host::objects::text;
-use configurator_host::resource::command::Command;
-use configurator_host::resource::policy::ConfiguratorPolicy;
-use configurator_host::resource::{self, duration, flow, size};
+use configurator_cluster::objects::text;
+use configurator_host::internal::declaration::policy::{Policy, selector};
+use configurator_host::internal::declaration::{self, FlowSet};
+use configurator_resource::command::Command;
+use configurator_resource::policy::ConfiguratorPolicy;
+use configurator_resource::{self as resource, duration, flow, size};
 use configurator_schema::Schema;
 use serde_json::Value;
 

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::Context as _;
+use configurator_cluster::objects::text;
 use configurator_core::document::Document;
 use configurator_core::handler::{
     CallLimits, HandlerInput, ResourceObject, WatchEvent, WatchedObject,
@@ -13,10 +14,9 @@ use configurator_core::handler::{
 use configurator_guest::log::no_log;
 use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::declaration::{self, FlowSet};
-use configurator_host::objects::text;
-use configurator_host::resource;
-use configurator_host::testplane::TestKind;
+use configurator_host::internal::declaration::{self, FlowSet};
+use configurator_host::internal::testplane::TestKind;
+use configurator_resource as resource;
 use configurator_schema::Schema;
 
 use super::schema_errors;

@@ -44,7 +44,7 @@ pub(crate) struct Login {
 
 impl Login {
     /// Returns the time until the next login, if the credential expires.
-    pub fn due_in(&self) -> Option<Duration> {
+    pub(crate) fn due_in(&self) -> Option<Duration> {
         self.renew_at.map(|at| at.since(SystemClock.now()))
     }
 

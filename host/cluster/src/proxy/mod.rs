@@ -82,7 +82,7 @@ impl Proxy {
     }
 
     /// Returns the header `Proxy-Authorization`, if each request needs it.
-    pub fn request_authorization(&self) -> Option<HeaderValue> {
+    pub(crate) fn request_authorization(&self) -> Option<HeaderValue> {
         self.authorization()
             .filter(|_| self.protocol == Protocol::Forward)
     }

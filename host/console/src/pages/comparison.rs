@@ -6,10 +6,10 @@ use std::time::Duration;
 use configurator_core::count::counted;
 use configurator_guest::options::GuestOptions;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::modules::chart;
-use configurator_host::recording::{
+use configurator_host::internal::recording::{
     Difference, MatchMode, RecordedCall, Recording, ReplayOutcome, module_path,
 };
+use configurator_modules::chart;
 use maud::{Markup, html};
 use similar::TextDiff;
 use tokio::task::spawn_blocking;
@@ -23,7 +23,8 @@ use crate::widgets::{card, forms};
 const DIFF_TIME: Duration = Duration::from_millis(200);
 
 pub(super) async fn comparison(reader: &Reader, recording: &Recording) -> Result<Markup, Error> {
-    let modules = candidates(reader, recording, &runs::folder(reader)?);
+    let folder = runs::folder(reader)?;
+    let modules = candidates(reader, recording, &folder);
     let mut result = html! { p.empty { "To compare with a module file, start the console with " code { "--module FILE" } "." } };
     if let Some(file) = chosen_module(reader, &modules)? {
         let permit = reader
@@ -36,7 +37,7 @@ pub(super) async fn comparison(reader: &Reader, recording: &Recording) -> Result
         let (options, recording) = (reader.app.options.guest.clone(), recording.clone());
         let replaying = spawn_blocking(move || {
             let _permit = permit;
-            replay(options, &recording, &file).map(|outcome| differences(&outcome))
+            replay(options, &recording, &folder, &file).map(|outcome| differences(&outcome))
         });
         result = replaying
             .await
@@ -76,7 +77,7 @@ pub(super) fn read_module(file: &Path) -> Result<Vec<u8>, Error> {
     if chart::is_folder(file) {
         return Ok(chart::read(file).map_err(Error::unavailable)?.to_vec());
     }
-    configurator_files::read(file, configurator_host::modules::MAX_MODULE_SIZE).map_err(|error| {
+    configurator_files::read(file, configurator_modules::MAX_MODULE_SIZE).map_err(|error| {
         Error::unavailable(format!(
             "Cannot read the module {}: {error}",
             file.display()
@@ -116,6 +117,7 @@ fn candidates(reader: &Reader, recording: &Recording, folder: &Path) -> Vec<(Str
 fn replay(
     options: GuestOptions,
     recording: &Recording,
+    folder: &Path,
     file: &Path,
 ) -> Result<ReplayOutcome, Error> {
     if recording
@@ -127,12 +129,17 @@ fn replay(
             "This run cannot be replayed, because recordings omit the secret record of a release. Compare charts with a plan.",
         ));
     }
-    let bytes = read_module(file)?;
     let guest = GuestRuntime::new(options).map_err(Error::unavailable)?;
-    let module = guest
-        .load_blocking(bytes.as_slice(), &file.display().to_string())
-        .map_err(Error::unavailable)?;
-    Ok(recording.replay(&guest, &module, MatchMode::Values))
+    let load = |file: &Path| {
+        let (bytes, name) = (read_module(file)?, file.display().to_string());
+        (guest.load_blocking(bytes.as_slice(), &name)).map_err(Error::unavailable)
+    };
+    // The masks cover what any module of the run writes into a secret.
+    let steps = recording.step_modules().into_iter();
+    let steps = steps.filter(|digest| !digest.contains('/'));
+    let steps = steps.map(|digest| load(&module_path(folder, digest)));
+    let steps = steps.collect::<Result<Vec<_>, _>>()?;
+    Ok(recording.replay(&guest, &load(file)?, MatchMode::Values, &steps))
 }
 
 fn differences(outcome: &ReplayOutcome) -> Markup {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
-use configurator_host::resource::{
+use configurator_resource::{
     Configurator, ConfiguratorStatus, CountsStatus, RehearsalStatus, RolloutStatus, kind_of,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;

@@ -1,13 +1,13 @@
 //! The page of a member of a set. The console reads the member with the user's client, and does not keep it.
 
+use configurator_cluster::objects;
 use configurator_core::field_manager;
 use configurator_core::graph::labels::hook_of;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::partition::strip_partition;
 use configurator_core::request::ObjectRef;
-use configurator_host::objects;
+use configurator_host::internal::redaction::REDACTED;
 use configurator_host::preview::{PreviewRequest, Subject};
-use configurator_host::redaction::REDACTED;
 use kube::Client;
 use kube::api::DynamicObject;
 use maud::{Markup, html};

@@ -1,7 +1,7 @@
 //! The page of a watched object.
 
 use configurator_core::request::ObjectRef;
-use configurator_host::resource::object_set::ObjectSet;
+use configurator_resource::object_set::ObjectSet;
 use maud::html;
 
 use super::layout::Page;

@@ -4,9 +4,9 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use configurator_core::request::ObjectRef;
-use configurator_host::resource::Configurator;
-use configurator_host::resource::object_set::{ObjectSet, ObjectSetStatus};
-use configurator_host::worker::MAX_LISTED;
+use configurator_host::internal::worker::MAX_LISTED;
+use configurator_resource::Configurator;
+use configurator_resource::object_set::{ObjectSet, ObjectSetStatus};
 use maud::{Markup, html};
 
 use super::configurator::unlisted;

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use configurator_core::request::ObjectRef;
-use configurator_host::recording::Index;
+use configurator_host::internal::recording::Index;
 use maud::html;
 use tokio::task::spawn_blocking;
 

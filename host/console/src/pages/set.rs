@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, HashMap};
 
 use configurator_core::graph::labels::{caption, hook_name};
-use configurator_host::resource::object_set::{MAX_LISTED_MEMBERS, MemberStatus, ObjectSet};
+use configurator_resource::object_set::{MAX_LISTED_MEMBERS, MemberStatus, ObjectSet};
 use maud::{Markup, html};
 
 use crate::queries::sets::{Member, configurator_of, members, owner_of};

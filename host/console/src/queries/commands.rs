@@ -1,10 +1,10 @@
 //! Sends Commands to the machines of objects.
 
+use configurator_cluster::objects;
 use configurator_core::companion::companion_namespace;
 use configurator_core::request::ObjectRef;
-use configurator_host::objects;
-use configurator_host::resource::command::{Command, CommandPhase, CommandStatus};
-use configurator_host::resource::{key_of, kind_of};
+use configurator_resource::command::{Command, CommandPhase, CommandStatus};
+use configurator_resource::{key_of, kind_of};
 use k8s_openapi::api::authentication::v1::SelfSubjectReview;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::Client;

@@ -1,12 +1,12 @@
 //! Retries, suspends, approves and rolls back a Configurator. No function waits for the hosts.
 
-use configurator_host::configurator::reconciler::{RESEND_ANNOTATION, RETRY_ANNOTATION};
-use configurator_host::objects;
-use configurator_host::resource::{
+use configurator_cluster::objects;
+use configurator_host::internal::configurator::reconciler::{RESEND_ANNOTATION, RETRY_ANNOTATION};
+use configurator_host::internal::rollout::{ROLLBACK_ANNOTATION, ROLLBACK_REVISION_ANNOTATION};
+use configurator_host::internal::worker::Resend;
+use configurator_resource::{
     Configurator, ConfiguratorStatus, RolloutStatus, StageStatus, kind_of,
 };
-use configurator_host::rollout::canary::{ROLLBACK_ANNOTATION, ROLLBACK_REVISION_ANNOTATION};
-use configurator_host::worker::Resend;
 use kube::api::{Patch, PatchParams};
 use kube::{Client, ResourceExt as _};
 use serde_json::{Value, json};
@@ -26,7 +26,6 @@ pub async fn retry(client: &Client, found: &Configurator) -> Result<(), Error> {
 ///
 /// # Errors
 /// Fails like [`retry`].
-#[doc(hidden)]
 pub async fn resend(
     client: &Client,
     found: &Configurator,
@@ -65,7 +64,6 @@ async fn request(
 ///
 /// # Errors
 /// Fails if the hosts have rolled nothing back, or the cluster rejects the change.
-#[doc(hidden)]
 pub async fn retry_rollout(client: &Client, found: &Configurator) -> Result<(), Error> {
     let Some(rolled_back) = found
         .status
@@ -91,7 +89,6 @@ pub async fn retry_rollout(client: &Client, found: &Configurator) -> Result<(), 
 }
 
 /// Returns the rollout that waits for its approval, unless the spec has changed since.
-#[doc(hidden)]
 #[must_use]
 pub fn held_rollout(found: &Configurator) -> Option<&RolloutStatus> {
     let status = (found.status.as_ref())
@@ -106,7 +103,6 @@ pub fn held_rollout(found: &Configurator) -> Option<&RolloutStatus> {
 ///
 /// # Errors
 /// Fails if the Configurator has no rehearsal, if another revision or none waits, or if the cluster rejects the change.
-#[doc(hidden)]
 pub async fn approve(
     client: &Client,
     found: &Configurator,

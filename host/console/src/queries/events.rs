@@ -15,7 +15,7 @@ pub fn last_seen(event: &Event) -> Option<Timestamp> {
     precise.or(event.last_timestamp.as_ref().map(|time| time.0))
 }
 
-/// Returns the Configurator that caused an Event. Hosts of earlier releases do not name it.
+/// Returns the Configurator that caused an Event. Returns `None` for the Events of other programs.
 pub(crate) fn configurator_of(event: &Event) -> Option<ObjectRef> {
     let related = event.related.as_ref()?;
     matches!(
@@ -29,7 +29,6 @@ pub(crate) fn configurator_of(event: &Event) -> Option<ObjectRef> {
 }
 
 /// Returns whether an Event names a Configurator other than this one.
-#[doc(hidden)]
 #[must_use]
 pub fn is_of_another(event: &Event, configurator: &ObjectRef) -> bool {
     configurator_of(event).is_some_and(|named| named != *configurator)

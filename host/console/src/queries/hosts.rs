@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use axum::http::{StatusCode, header};
+use configurator_cluster::objects::describe_error;
 use configurator_core::evidence::{Doubt, Evidence, Report, Role, SeenLease, Server};
 use configurator_core::request::ObjectRef;
-use configurator_host::objects::describe_error;
-use configurator_host::resource::Configurator;
-use configurator_host::shards::leases::{
+use configurator_host::internal::shards::leases::{
     GROUP_LABEL, UNSHARDED_LABEL, UNWATCHED, UNWRITTEN, profile_of, shard_of,
 };
+use configurator_resource::Configurator;
 use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimeParser;
 use k8s_openapi::api::coordination::v1::Lease;

@@ -3,7 +3,6 @@
 pub mod commands;
 pub mod control;
 pub mod events;
-#[doc(hidden)]
 pub mod hosts;
 pub mod machines;
 pub mod plans;

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::HashMap;
 
 use configurator_core::request::ObjectRef;
-use configurator_host::resource::object_set::{
+use configurator_resource::object_set::{
     MAX_LISTED_MEMBERS, MemberSpec, MemberStatus, ObjectSet, SetCondition,
 };
 
@@ -100,7 +100,6 @@ pub const fn unlisted_state(listed: &[MemberStatus]) -> &'static str {
 }
 
 /// Returns the condition of a set that an undo holds at an earlier revision.
-#[doc(hidden)]
 #[must_use]
 pub fn hold_of(set: &ObjectSet) -> Option<&SetCondition> {
     let mut conditions = set.status.as_ref()?.conditions.iter();
@@ -115,7 +114,6 @@ pub(crate) fn owner_of(set: &ObjectSet) -> ObjectRef {
 }
 
 /// Returns the key of the Configurator of a set.
-#[doc(hidden)]
 #[must_use]
 pub fn configurator_of(set: &ObjectSet) -> ObjectRef {
     ObjectRef {

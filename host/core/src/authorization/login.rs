@@ -6,7 +6,6 @@ use crate::request::{HttpRequest, Operation};
 impl AuthorizedOperation {
     /// Returns a `POST` to the token server of this operation's endpoint, if it has one. The authorization of a request to the endpoint
     /// covers that `POST`.
-    #[doc(hidden)]
     #[must_use]
     pub fn login_request(&self, headers: Vec<(String, String)>, body: Vec<u8>) -> Option<Self> {
         let mut call = self.endpoint.clone()?;

@@ -10,7 +10,6 @@ impl Capabilities {
     ///
     /// # Errors
     /// Fails like [`check_reference`](Self::check_reference).
-    #[doc(hidden)]
     pub fn check_token_server(&self, endpoint: &Endpoint) -> Result<(), Fault> {
         let Some(server) = endpoint.token_server() else {
             return Ok(());

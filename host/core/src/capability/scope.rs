@@ -30,7 +30,6 @@ pub fn reach(namespaces: &[String]) -> impl Iterator<Item = &String> {
 
 impl Capabilities {
     /// Returns the path and the namespaces of each rule that has the scope.
-    #[doc(hidden)]
     pub fn scoped_rules(&mut self) -> impl Iterator<Item = (String, &mut Vec<String>)> {
         let kubernetes = self.kubernetes.iter_mut().map(|rule| &mut rule.namespaces);
         let exec = self.exec.iter_mut().map(|rule| &mut rule.namespaces);
@@ -45,7 +44,6 @@ impl Capabilities {
     }
 
     /// Returns whether a rule has the scope.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_scope(&self) -> bool {
         let kubernetes = self.kubernetes.iter().map(|rule| &rule.namespaces);
@@ -56,7 +54,6 @@ impl Capabilities {
 
 impl Configurator {
     /// Returns the namespace that the scope means for a watched object. It is empty if there is none.
-    #[doc(hidden)]
     #[must_use]
     pub fn scope_of<'a>(&self, object: &'a ObjectRef) -> &'a str {
         match self.watch.is_of_namespaces() {
@@ -66,7 +63,6 @@ impl Configurator {
     }
 
     /// Returns the rules that hold for these watched objects, or `None` if no rule depends on the object.
-    #[doc(hidden)]
     #[must_use]
     pub fn capabilities_of(&self, objects: &[ObjectRef]) -> Option<Capabilities> {
         if !self.capabilities.has_scope() {

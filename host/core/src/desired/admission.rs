@@ -147,7 +147,6 @@ impl Deviation<'_> {
     }
 
     /// Returns whether the member lacks a value that says something. Servers omit zeros and empty values, and correct metadata.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_dropped(&self) -> bool {
         fn says_something(value: &Value) -> bool {

@@ -63,7 +63,6 @@ pub fn remove(object: &mut Value) {
 }
 
 /// Returns the merge patch for the metadata of an object that removes these marks, or `None` if it has none of them.
-#[doc(hidden)]
 #[must_use]
 pub fn removal_of(object: &Value, names: &[&str]) -> Option<Value> {
     let mut patch = serde_json::Map::new();
@@ -123,7 +122,6 @@ impl SetId {
 
     /// Works like [`owner_of`](Self::owner_of) for the set of the owner with this uid. An object that an earlier operator has created for
     /// that very owner counts as unowned.
-    #[doc(hidden)]
     #[must_use]
     pub fn owner_for(&self, object: &Value, uid: &str) -> MemberOwner {
         let is_child = controller_in(object).is_some_and(|owner| field::text(owner, "/uid") == uid);
@@ -223,14 +221,13 @@ impl<'a> Field<'a> {
 
 /// Returns the first reserved label or annotation on an object, if any.
 #[must_use]
-pub fn reserved_in(object: &Value) -> Option<&'static str> {
+pub(crate) fn reserved_in(object: &Value) -> Option<&'static str> {
     let is_present =
         |name: &&str| label(object, name).is_some() || annotation(object, name).is_some();
     RESERVED.into_iter().find(is_present)
 }
 
 /// Returns the annotations in an owner's metadata that control its set, as a merge patch for the owner. `watch.fields` must not hide them.
-#[doc(hidden)]
 #[must_use]
 pub fn controls_in(metadata: &Value) -> Option<Value> {
     let annotations = metadata.get("annotations")?;
@@ -242,7 +239,6 @@ pub fn controls_in(metadata: &Value) -> Option<Value> {
 }
 
 /// Returns whether the annotation [`CONFIRM_PRUNE`] of an owner lists this value.
-#[doc(hidden)]
 #[must_use]
 pub fn confirms(owner: &Value, value: &str) -> bool {
     annotation(owner, CONFIRM_PRUNE)

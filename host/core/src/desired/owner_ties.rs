@@ -71,7 +71,6 @@ pub fn reclaim_reference(live: &Value, uid: &str, set: &str) -> Option<Value> {
 impl DesiredSet {
     /// Removes the references to the owner from the members that may be kept. Also removes the marks that an entry has copied from an
     /// owner which is a member of another set. A partial set may lack the step that sets the policy.
-    #[doc(hidden)]
     pub fn cut_ties(&mut self, owner: &Document, uid: &str, is_partial: bool) {
         let policy = match &self.termination_policy {
             Some(Termination::Policy(policy)) => Some(*policy),

@@ -254,7 +254,6 @@ pub fn drops_headless(desired: &Value, live: &Value, manager: &str) -> bool {
 }
 
 /// Returns the pointer to the spec of a built-in workload's Pods.
-#[doc(hidden)]
 #[must_use]
 pub fn pod_spec(object: &Value) -> Option<&'static str> {
     match (text(object, "/apiVersion"), text(object, "/kind")) {
@@ -267,7 +266,6 @@ pub fn pod_spec(object: &Value) -> Option<&'static str> {
 }
 
 /// Returns whether an object is a workload whose Pods have a ServiceAccount.
-#[doc(hidden)]
 #[must_use]
 pub fn names_account(object: &Value) -> bool {
     let spec = pod_spec(object).and_then(|spec| at(object, spec));
@@ -280,7 +278,6 @@ pub fn names_account(object: &Value) -> bool {
 }
 
 /// Makes an apply remove the ServiceAccount that `manager` has set earlier. A server refills each of the two fields from the other.
-#[doc(hidden)]
 pub fn clear_account(body: &mut Value, live: &Value, manager: &str) {
     if !names_account(body)
         && names_account(live)

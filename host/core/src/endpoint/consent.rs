@@ -14,7 +14,6 @@ const ALLOWED_URLS: &str = "configurator.dev/allowed-urls";
 const ALLOWED_CA_SECRETS: &str = "configurator.dev/allowed-ca-secrets";
 
 /// The parts of a Secret that decide about its use. The default describes an absent Secret.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, Default)]
 pub struct SecretFacts<'a> {
     /// The annotations.
@@ -39,7 +38,6 @@ impl Endpoint {
     ///
     /// # Errors
     /// Fails with a message for the object's author.
-    #[doc(hidden)]
     pub fn check_consent<'a>(
         &self,
         facts_of: impl Fn(&ObjectRef) -> SecretFacts<'a>,

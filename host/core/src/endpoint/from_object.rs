@@ -57,7 +57,6 @@ impl FieldPath {
     ///
     /// # Errors
     /// Fails if the path is invalid or has a wildcard.
-    #[doc(hidden)]
     pub fn parse(text: &str) -> Result<Self, String> {
         let path = Projection::parse(&[text]).map_err(|error| error.to_string())?;
         if text.contains('*') {
@@ -105,13 +104,11 @@ impl Capabilities {
     }
 
     /// Adds the fields that endpoints read to those of a watch.
-    #[doc(hidden)]
     pub fn keep_endpoint_fields(&self, fields: &mut Projection) {
         self.endpoint_paths().for_each(|path| fields.keep(path));
     }
 
     /// Returns an object's value for each field that endpoints read.
-    #[doc(hidden)]
     #[must_use]
     pub fn endpoint_values(&self, object: &Value) -> Vec<Value> {
         let values = self.endpoint_paths().map(|path| path.first(object));
@@ -173,7 +170,6 @@ impl Endpoint {
     }
 
     /// Returns whether objects name Secrets for the endpoint.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_object_secrets(&self) -> bool {
         let fields = self.from_object.as_ref();

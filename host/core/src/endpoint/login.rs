@@ -75,7 +75,6 @@ pub struct WebIdentity {
 
 impl SigV4 {
     /// Returns whether the service follows the rules of S3, where a path is the key of an object.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_s3(&self) -> bool {
         matches!(
@@ -86,7 +85,6 @@ impl SigV4 {
 }
 
 /// Returns whether a text can be the name of a region or a service in a signature.
-#[doc(hidden)]
 #[must_use]
 pub fn is_aws_name(name: &str) -> bool {
     (1..=63).contains(&name.len())
@@ -97,7 +95,6 @@ pub fn is_aws_name(name: &str) -> bool {
 
 impl Login {
     /// Returns the Secret with the credential.
-    #[doc(hidden)]
     #[must_use]
     pub fn secret(&self) -> Option<&ObjectRef> {
         match self {
@@ -157,7 +154,6 @@ impl Login {
     }
 
     /// Returns whether the host obtains a token, which may go only to a server that the Configurator fixes.
-    #[doc(hidden)]
     #[must_use]
     pub fn needs_fixed_server(&self) -> bool {
         matches!(self, Self::ServiceAccountToken(_)) || self.token_server().is_some()
@@ -166,14 +162,12 @@ impl Login {
 
 impl Endpoint {
     /// Returns the server at which the host logs in.
-    #[doc(hidden)]
     #[must_use]
     pub fn token_server(&self) -> Option<&TokenServer> {
         self.login.as_ref()?.token_server()
     }
 
     /// Returns the ServiceAccount whose tokens the host requests.
-    #[doc(hidden)]
     #[must_use]
     pub fn token_account(&self) -> Option<&ServiceAccount> {
         match self.login.as_ref()? {

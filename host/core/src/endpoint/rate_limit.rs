@@ -13,7 +13,6 @@ pub struct RateLimit {
 
 impl RateLimit {
     /// Returns how long the next request must wait.
-    #[doc(hidden)]
     #[must_use]
     pub fn delay(self, backlog: Duration) -> Duration {
         backlog.saturating_sub(self.interval.saturating_mul(self.burst.saturating_sub(1)))

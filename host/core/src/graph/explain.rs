@@ -15,7 +15,6 @@ const MAX_NAMES: usize = 6;
 
 impl Plan {
     /// Returns which prunes wait and what holds them, or `None` if none does, or only a confirmation is missing.
-    #[doc(hidden)]
     #[must_use]
     pub fn waiting_prunes(&self, graph: &Graph, members: &Members) -> Option<String> {
         let deferred = (self.removals.iter()).filter(|(_, state)| *state == RemovalState::Deferred);

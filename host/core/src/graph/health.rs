@@ -15,7 +15,7 @@ use crate::field::{self, text};
 use crate::request::group_of;
 
 /// The reason of an object that is ready according to a status from before its last change.
-pub const STATUS_IS_OLDER: &str = "its status is older than the last change";
+pub(crate) const STATUS_IS_OLDER: &str = "its status is older than the last change";
 
 /// The time after a change for which an unchanged status counts as older. A controller that finds nothing new to report writes no status.
 pub const STATUS_GRACE: std::time::Duration = std::time::Duration::from_secs(30);
@@ -53,7 +53,6 @@ pub fn observed(object: &Value) -> Health {
 }
 
 /// Returns whether an object of a custom kind has no `Ready` condition, so that [`health`] can only presume that it is ready.
-#[doc(hidden)]
 #[must_use]
 pub fn is_silent(object: &Value) -> bool {
     let group = group_of(text(object, "/apiVersion"));

@@ -97,7 +97,6 @@ impl Members {
 
     /// Returns the hold of a container. A hold lasts as long as the rejection that came with it.
     #[must_use]
-    #[doc(hidden)]
     pub fn hold(&self, key: &MemberKey) -> Option<&Hold> {
         let hold = self.holds.get(key)?;
         let rejection = self.get(key)?.observation.rejection.as_ref()?;
@@ -105,7 +104,6 @@ impl Members {
     }
 
     /// Records that the deletion of a container awaits its confirmation. The host checks the container again at `until`.
-    #[doc(hidden)]
     pub fn set_hold(&mut self, key: &MemberKey, hold: Hold, until: Timestamp) {
         self.get_mut(key).observation.rejection = Some(Rejection {
             kind: RejectionKind::RetryAt(until),
@@ -115,7 +113,6 @@ impl Members {
     }
 
     /// Ends all holds, so that the host checks their containers again.
-    #[doc(hidden)]
     pub fn clear_holds(&mut self) {
         for key in std::mem::take(&mut self.holds).keys() {
             if let Some(known) = self.known.get_mut(key) {
@@ -126,20 +123,17 @@ impl Members {
 
     /// Returns the standing of a member, unless it is the default.
     #[must_use]
-    #[doc(hidden)]
     pub fn standing(&self, key: &MemberKey) -> Option<&Standing> {
         self.standings.get(key)
     }
 
     /// Returns why the host may not prune a member, if it is a [leftover](Standing::leftover).
     #[must_use]
-    #[doc(hidden)]
     pub fn leftover(&self, key: &MemberKey) -> Option<&str> {
         self.standing(key)?.leftover.as_deref()
     }
 
     /// Changes the standing of a member, and returns whether it differs now.
-    #[doc(hidden)]
     pub fn change_standing(&mut self, key: &MemberKey, change: impl FnOnce(&mut Standing)) -> bool {
         let before = self.standings.remove(key).unwrap_or_default();
         let mut after = before.clone();
@@ -152,7 +146,6 @@ impl Members {
     }
 
     /// Returns whether the host retains a member after the deletion of its owner or its entry.
-    #[doc(hidden)]
     #[must_use]
     pub fn retains(
         &self,
@@ -165,7 +158,6 @@ impl Members {
     }
 
     /// Returns whether the inventory has exactly the members of a graph, apart from those that await pruning, and with the same facts.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_records_of(&self, graph: &Graph) -> bool {
         let current = self

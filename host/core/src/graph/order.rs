@@ -194,7 +194,7 @@ impl Order {
     ///
     /// # Errors
     /// Fails with the indexes of a cycle. Each depends on the next, and the last depends on the first.
-    pub fn of_indexes(dependencies: &[Vec<usize>]) -> Result<Self, Vec<usize>> {
+    pub(crate) fn of_indexes(dependencies: &[Vec<usize>]) -> Result<Self, Vec<usize>> {
         let count = dependencies.iter().map(Vec::len).sum();
         let mut neighbors = AdjacencyList::with_capacity(dependencies.len(), count);
         for indexes in dependencies {
@@ -242,8 +242,8 @@ impl Order {
     }
 
     /// Returns the deletion waves. Each node is in the earliest wave that its dependents allow.
-    #[must_use]
-    pub fn deletion_waves(&self) -> Vec<Vec<usize>> {
+    #[cfg(test)]
+    fn deletion_waves(&self) -> Vec<Vec<usize>> {
         waves(&self.deletion_wave_by_node())
     }
 

@@ -503,7 +503,6 @@ fn ownership_of(
 }
 
 /// Returns whether an entry keeps, adopts or counts on the object with this uid and owner, instead of refusing it.
-#[doc(hidden)]
 #[must_use]
 pub fn accepts(
     (key, on_existing): (&MemberKey, OnExisting),
@@ -518,7 +517,6 @@ pub fn accepts(
 }
 
 /// Returns whether an object needs nothing more from its entry, so that only its health decides whether the entry is ready.
-#[doc(hidden)]
 #[must_use]
 pub fn fulfils(
     (key, on_existing): (&MemberKey, OnExisting),

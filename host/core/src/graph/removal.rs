@@ -242,7 +242,7 @@ impl<'a> Removal<'a> {
 
 /// Returns whether the host retains a member after the deletion of its owner or its entry.
 #[must_use]
-pub fn is_retained(key: &MemberKey, on_delete: OnDelete, policy: TerminationPolicy) -> bool {
+pub(crate) fn is_retained(key: &MemberKey, on_delete: OnDelete, policy: TerminationPolicy) -> bool {
     match on_delete {
         OnDelete::Retain => true,
         OnDelete::OnlyUnderWipeOut => policy != TerminationPolicy::WipeOut,

@@ -101,7 +101,6 @@ impl LogOptions {
     /// Returns the start of the error with which a kubelet has ended a response.
     ///
     /// Unlike a line of a log, such an error has no line break. A line that the kubelet has cut at the limit has none either.
-    #[doc(hidden)]
     #[must_use]
     pub fn kubelet_error(&self, log: &[u8]) -> Option<&'static str> {
         let last = log.rsplit(|byte| *byte == b'\n').next()?;
@@ -113,7 +112,6 @@ impl LogOptions {
 
     /// Returns whether an [error of the kubelet](Self::kubelet_error) shows that the previous instance is gone, as it is for a part of each
     /// round of a crash loop.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_lost_previous(&self, error: &str) -> bool {
         self.previous && error == CONTAINER_REMOVED

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+pub use node::{NodeError, NodeState};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 
@@ -10,15 +11,13 @@ use crate::handler::{Cause, Progress, Signal};
 use crate::request::ObjectKey;
 use crate::time::Timestamp;
 
-pub use node::{NodeError, NodeState};
-
 mod node;
 mod sent;
 
 /// The maximum number of flow executions in the history.
-pub const MAX_HISTORY: usize = 10;
+pub(crate) const MAX_HISTORY: usize = 10;
 /// The maximum number of signals kept for later waits. The machine drops the oldest signal first.
-pub const MAX_SIGNALS: usize = 32;
+pub(crate) const MAX_SIGNALS: usize = 32;
 /// The maximum number of Commands that the machine remembers, so that each takes effect only once.
 pub const MAX_COMMANDS: usize = 64;
 

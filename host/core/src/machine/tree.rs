@@ -115,7 +115,7 @@ pub struct NodeRetry {
 impl NodeRetry {
     /// Returns these settings, with unset values inherited from `parent`.
     #[must_use]
-    pub fn inherit_from(self, parent: Self) -> Self {
+    pub(crate) fn inherit_from(self, parent: Self) -> Self {
         Self {
             threshold: self.threshold.or(parent.threshold),
             delay: self.delay.or(parent.delay),

@@ -50,7 +50,7 @@ impl<'a> Dispatch<'a> {
     }
 
     /// Returns a step that the host may send, and returns each step only once. Returns `None` if no step can start until another ends.
-    pub fn next_index(&mut self) -> Option<usize> {
+    pub(crate) fn next_index(&mut self) -> Option<usize> {
         self.sendable.pop().map(|Reverse(index)| index)
     }
 

@@ -3,7 +3,7 @@
 use super::Queue;
 use super::batches::{Lane, RunUnit};
 use super::object_state::Work;
-use crate::canary::{Cohort, Fraction, position};
+use crate::canary::{Cohort, position};
 use crate::request::ObjectRef;
 use crate::rollout::stage::Spare;
 use crate::run::Chain;
@@ -19,7 +19,6 @@ pub struct CanaryObjects {
 }
 
 /// A live object during a canary.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy)]
 pub struct CohortObject<'a> {
     /// The name.
@@ -38,14 +37,12 @@ pub struct CohortObject<'a> {
 
 impl<R> Queue<R> {
     /// Returns the objects that the canary handles.
-    #[doc(hidden)]
     #[must_use]
     pub const fn cohort(&self) -> Option<&Cohort> {
         self.canary.as_ref()
     }
 
     /// Returns all objects that are not being deleted.
-    #[doc(hidden)]
     pub fn cohort_objects(&self) -> impl Iterator<Item = CohortObject<'_>> {
         self.objects.iter().filter_map(|(key, state)| {
             let live = state.live.as_ref().filter(|live| !live.is_deleting)?;
@@ -62,7 +59,6 @@ impl<R> Queue<R> {
     }
 
     /// Returns the object that a growing canary would take next, or rather the next one that works.
-    #[doc(hidden)]
     #[must_use]
     pub fn spare(&self) -> Option<Spare> {
         let outside = self.cohort_objects().filter(|object| !object.is_inside);
@@ -73,15 +69,9 @@ impl<R> Queue<R> {
         })
     }
 
-    /// Sets the fraction of objects that the canary handles, or `None` to remove the canary. Canary objects run on a different module, so
+    /// Sets the objects that the canary handles, or `None` to remove the canary. Canary objects run on a different module, so
     /// they never share a batch with other objects. Splits the waiting batches accordingly, and records that every canary object still
     /// needs a canary run.
-    pub fn set_canary(&mut self, canary: Option<Fraction>, now: Timestamp) {
-        self.set_cohort(canary.map(Cohort::from), now);
-    }
-
-    /// Works like [`set_canary`](Self::set_canary).
-    #[doc(hidden)]
     pub fn set_cohort(&mut self, cohort: Option<Cohort>, now: Timestamp) {
         self.canary = cohort;
         let canary = self.canary.as_ref();

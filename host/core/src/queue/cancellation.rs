@@ -28,7 +28,6 @@ fn generation(object: &Document) -> Option<i64> {
 
 impl<R> Queue<R> {
     /// Returns whether a call that has lasted this long should end. `member` is the only object of a run of the chain.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_obsolete(&self, member: &RunMember, elapsed: Duration) -> bool {
         if elapsed < GRACE || !self.has_changed(Chain::Phases, member) {
@@ -48,7 +47,6 @@ impl<R> Queue<R> {
     }
 
     /// Records that the caller has dropped an [obsolete](Self::is_obsolete) run. That is no failure.
-    #[doc(hidden)]
     pub fn cancel(&mut self, ticket: Ticket, member: &RunMember, now: Timestamp) -> Vec<Action<R>> {
         if self.release_slot(ticket, [&member.key], now).is_some() {
             self.mark_idle(&member.key);

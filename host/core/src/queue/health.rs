@@ -42,7 +42,6 @@ impl Health {
 
 impl<R> Queue<R> {
     /// Records the result of an attempt for an object. `symptom` is `None` if nothing failed.
-    #[doc(hidden)]
     pub fn note_health(&mut self, key: &ObjectRef, uid: &str, symptom: Option<Symptom>) {
         let Some(live) = self.live_mut(key).filter(|live| live.uid == uid) else {
             return;
@@ -68,7 +67,6 @@ impl<R> Queue<R> {
 
     /// Records that the stable module would fail too, where the canary has this symptom. Returns false if the object has recovered, or if it
     /// has worked as it is, because the canary may then have broken what it needs.
-    #[doc(hidden)]
     pub fn excuse(&mut self, key: &ObjectRef, uid: &str, symptom: Symptom) -> bool {
         let Some(LiveObject { health, .. }) = self.live_mut(key).filter(|live| live.uid == uid)
         else {
@@ -83,7 +81,6 @@ impl<R> Queue<R> {
     }
 
     /// Returns the uids of the canary's objects that failed on the stable module, with their symptoms.
-    #[doc(hidden)]
     pub fn stable_failures(&self) -> impl Iterator<Item = (String, Symptom)> {
         self.objects.values().filter_map(|state| {
             let live = state.live.as_ref().filter(|live| live.is_canary)?;
@@ -93,7 +90,6 @@ impl<R> Queue<R> {
     }
 
     /// Counts the objects by their latest attempts. Without a canary, all counts are zero.
-    #[doc(hidden)]
     #[must_use]
     pub fn canary_health(&self) -> CanaryHealth {
         let mut counts = CanaryHealth::default();

@@ -23,33 +23,28 @@ impl ObjectState {
 
 impl<R> Queue<R> {
     /// Returns each object with its uid, including deleted ones that still need a cleanup.
-    #[doc(hidden)]
     pub fn all_objects(&self) -> impl Iterator<Item = (&ObjectRef, &str)> {
         let states = self.objects.iter();
         states.flat_map(|(key, state)| state.uids().map(move |uid| (key, uid)))
     }
 
     /// Returns the names for which the queue has any state.
-    #[doc(hidden)]
     pub fn names(&self) -> impl Iterator<Item = &ObjectRef> {
         self.objects.keys()
     }
 
     /// Returns the uids of the objects with this name, including deleted ones that still need a cleanup.
-    #[doc(hidden)]
     pub fn uids_of(&self, key: &ObjectRef) -> impl Iterator<Item = &str> + use<'_, R> {
         (self.objects.get(key).into_iter()).flat_map(|state| state.uids())
     }
 
     /// Returns the uid of the deleted object whose cleanup has failed, and waits for its next round.
-    #[doc(hidden)]
     #[must_use]
     pub fn failed_cleanup(&self, key: &ObjectRef) -> Option<&str> {
         self.objects.get(key)?.failed_cleanup()
     }
 
     /// Returns the run in progress for this name.
-    #[doc(hidden)]
     #[must_use]
     pub fn running(&self, key: &ObjectRef) -> Option<Ticket> {
         match self.objects.get(key)?.work {
@@ -59,21 +54,18 @@ impl<R> Queue<R> {
     }
 
     /// Returns the objects that are in a hot loop.
-    #[doc(hidden)]
     pub fn looping(&self) -> impl Iterator<Item = &ObjectRef> {
         let looping = self.objects.iter().filter(|(_, state)| state.is_looping());
         looping.map(|(key, _)| key)
     }
 
     /// Returns whether the object is in a hot loop.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_looping(&self, key: &ObjectRef) -> bool {
         (self.objects.get(key)).is_some_and(|state| state.is_looping())
     }
 
     /// Returns whether any object waits for the Configurator's finalizer.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_deletions(&self) -> bool {
         let mut live = self.objects.values().flat_map(|state| &state.live);

@@ -112,14 +112,8 @@ impl<R> Queue<R> {
         self.finish_call(now)
     }
 
-    /// Records an observed object.
-    pub fn observe(&mut self, observed: ObjectObservation, now: Timestamp) -> Vec<Action<R>> {
-        self.observe_with(observed, None, now)
-    }
-
     /// Records an observed object. `ticks` is set if the object is new to a queue with a schedule.
-    #[doc(hidden)]
-    pub fn observe_with(
+    pub fn observe(
         &mut self,
         observed: ObjectObservation,
         ticks: Option<PastTicks>,

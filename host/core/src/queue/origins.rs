@@ -28,7 +28,6 @@ impl LatestRun {
 
 impl<R> Queue<R> {
     /// Returns the origin of the object's latest run.
-    #[doc(hidden)]
     #[must_use]
     pub fn origin(&self, key: &ObjectRef) -> RunOrigin {
         self.objects
@@ -38,7 +37,6 @@ impl<R> Queue<R> {
     }
 
     /// Names the changed dependency for the object's next run, unless that run has one.
-    #[doc(hidden)]
     pub fn note_dependency(&mut self, key: &ObjectRef, object: ObjectKey) {
         if let Some(state) = self.objects.get_mut(key) {
             state

@@ -39,8 +39,7 @@ impl<R> Queue<R> {
         }
         let is_done = outcome.has_done_its_work();
         let has_failed = matches!(outcome.end, RunEnd::Finished(Finish::Failed { .. }));
-        let keeps_requeue = self.configurator.retry.recovers
-            && outcome.end.failure().is_some_and(Failure::may_pass);
+        let keeps_requeue = outcome.end.failure().is_some_and(Failure::may_pass);
         let requeue_at = outcome.requeue_at.filter(|_| keeps_requeue || !has_failed);
         if requeue_at.is_some() || !keeps_requeue {
             for member in &outcome.members {
@@ -532,7 +531,7 @@ impl<R> Queue<R> {
             live.retry_state = RetryState::default();
             resync = true;
         }
-        match failure.may_pass() && self.configurator.retry.recovers {
+        match failure.may_pass() {
             true => self.schedule_recovery(&member.key, deleted, now),
             false => state.await_retry(deleted),
         }

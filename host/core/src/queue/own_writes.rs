@@ -23,7 +23,6 @@ enum Wait {
 
 impl<R> Queue<R> {
     /// Records that a write of the Configurator has given an object this resource version.
-    #[doc(hidden)]
     pub fn on_own_write(&mut self, key: &ObjectRef, version: u64, now: Timestamp) {
         if self.await_version(key, version) {
             self.timeout(

@@ -98,7 +98,6 @@ impl<R> Queue<R> {
     }
 
     /// Queues what has waited under this name for a cleanup that was [dismissed](Self::dismiss).
-    #[doc(hidden)]
     pub fn resume_name(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
         self.wake(key, now);
         self.finish_call(now)
@@ -135,7 +134,7 @@ impl<R> Queue<R> {
         now: Timestamp,
     ) {
         let policy = self.configurator.retry;
-        let Some(state) = self.objects.get(key).filter(|_| policy.recovers) else {
+        let Some(state) = self.objects.get(key) else {
             return;
         };
         let longest = match (&state.live, &deleted) {

@@ -37,7 +37,6 @@ impl<R> Queue<R> {
     }
 
     /// Immediately runs this object, unless a run is about to call its handler anyway.
-    #[doc(hidden)]
     pub fn retry_object(&mut self, key: &ObjectRef, now: Timestamp) -> Vec<Action<R>> {
         let is_due = self.objects.get(key).is_some_and(|state| match state.work {
             Work::Running(_) => false,

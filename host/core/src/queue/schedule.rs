@@ -20,7 +20,6 @@ pub trait Calendar: Debug + Send + Sync {
 const MAX_GAP: i64 = 9 * 366 * 24 * 60 * 60 * 1000;
 
 /// What the ticks so far mean for an object that is new to the queue.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PastTicks {
     /// The time since which both the object and the Configurator exist.
@@ -48,7 +47,6 @@ fn last_until(calendar: &dyn Calendar, now: Timestamp) -> Option<Timestamp> {
 }
 
 /// What the earlier schedules of a Configurator mean for its latest tick.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct SchedulePast {
@@ -96,13 +94,11 @@ impl SchedulePast {
 
 impl<R> Queue<R> {
     /// Corrects the latest tick, which [`follow_calendar`](Self::follow_calendar) has taken from the current schedule alone.
-    #[doc(hidden)]
     pub fn set_last_tick(&mut self, tick: Option<Timestamp>) {
         self.last_tick = tick;
     }
 
     /// Returns the past ticks of an object. It has had all ticks up to `handled_until`, which is `None` if the host catches up none.
-    #[doc(hidden)]
     #[must_use]
     pub fn past_ticks(
         &self,

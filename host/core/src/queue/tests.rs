@@ -69,7 +69,7 @@ impl Harness {
             deleting_since: None,
             appeared_at: None,
         };
-        let actions = self.queue.observe(observed, self.now);
+        let actions = self.queue.observe(observed, None, self.now);
         self.record(actions)
     }
 

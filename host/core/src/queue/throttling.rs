@@ -8,13 +8,11 @@ use crate::time::Timestamp;
 
 impl<R> Queue<R> {
     /// Records the detector's verdict on a run. Call this before [`end`](Self::end), which returns the resulting actions.
-    #[doc(hidden)]
     pub fn on_repeats(&mut self, key: &ObjectRef, repeats: Repeats) {
         self.change_guard(key, |guard| guard.set_repeats(repeats));
     }
 
     /// Exempts the object's next run from the delay of a hot loop, because a user waits for it.
-    #[doc(hidden)]
     pub fn lift_throttle(&mut self, key: &ObjectRef) {
         self.change_guard(key, LoopGuard::lift);
     }

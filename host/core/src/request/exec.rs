@@ -66,21 +66,17 @@ impl Default for ExecRequest {
 
 impl ExecRequest {
     /// The name of the reserved extension.
-    #[doc(hidden)]
     pub const EXTENSION: &str = "configurator.dev/exec";
     /// The timeout of a request that sets none. It exceeds the 30 s after which an API server reports an unreachable node.
-    #[doc(hidden)]
     pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 
     /// Returns the first element of the command.
-    #[doc(hidden)]
     #[must_use]
     pub fn program(&self) -> &str {
         self.command.first().map_or("", String::as_str)
     }
 
     /// Returns the number of bytes to keep of each output stream.
-    #[doc(hidden)]
     #[must_use]
     pub fn limit(&self) -> usize {
         usize::try_from(self.limit_bytes.unwrap_or(DEFAULT_LIMIT_BYTES)).unwrap_or(usize::MAX)
@@ -90,7 +86,6 @@ impl ExecRequest {
     ///
     /// # Errors
     /// Fails with [`FaultKind::ResourceMutation`] if `check` is set and the exit code is not 0.
-    #[doc(hidden)]
     pub fn respond(
         &self,
         exit_code: i32,
@@ -137,7 +132,6 @@ impl ExecRequest {
     ///
     /// # Errors
     /// Fails if that form is malformed. The message shows no value of the body.
-    #[doc(hidden)]
     pub fn decode(request: &ExtensionRequest) -> Result<Self, String> {
         if request.verb != VERB {
             return Err(format!("the verb of an exec must be `{VERB}`"));
@@ -185,7 +179,6 @@ impl ExecRequest {
     }
 
     /// Returns the form that [`decode`](Self::decode) reads, without the fields that have their defaults.
-    #[doc(hidden)]
     #[must_use]
     pub fn encode(&self) -> ExtensionRequest {
         let stdin = self

@@ -5,7 +5,6 @@ use crate::kubernetes_call::generated_name;
 
 /// A request whose result is not a stored object. It changes nothing, and no watch can answer it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum Inquiry {
     /// The log of a container.
     Log,
@@ -29,7 +28,6 @@ impl Inquiry {
 impl KubernetesRequest {
     /// Returns the question that the request asks, or `None` if it is about objects or looks up one kind.
     #[must_use]
-    #[doc(hidden)]
     pub fn inquiry(&self) -> Option<Inquiry> {
         use KubernetesVerb::{Create, Get, List};
         let parts = [&self.group, &self.version, &self.kind, &self.namespace];
@@ -49,7 +47,6 @@ impl KubernetesRequest {
     }
 
     /// Returns whether the request may change something. A review changes nothing, although its verb is `create`.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_mutating(&self) -> bool {
         self.verb.is_mutating() && self.inquiry().is_none()

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{Lease, LeaseId, RingOptions};
 use crate::time::Timestamp;
 
-/// The facts that a host publishes in its leases. Hosts of earlier releases publish none.
+/// The facts that a host publishes in its leases.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Profile {
     /// The host's number of shards.
@@ -20,7 +20,7 @@ pub struct Profile {
 /// The limits that the other hosts put on a [`Ring`](super::Ring).
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Restriction {
-    /// The live hosts with another number. The ring assigns them no shard.
+    /// The live hosts with another number, or an unknown one. The ring assigns them no shard.
     pub differing: BTreeSet<String>,
     /// True if this host must hold no shard.
     pub must_wait: bool,
@@ -42,8 +42,6 @@ pub struct Census {
     entries: BTreeMap<LeaseId, Entry>,
     /// The time at which the watch last showed a renewal of this host. A stalled watch therefore lets no lease expire.
     current_at: Option<Timestamp>,
-    /// True if the live hosts without a profile have held a shard that this host lacks.
-    earlier_have_more: bool,
 }
 
 impl Census {
@@ -54,7 +52,6 @@ impl Census {
             options,
             entries: BTreeMap::new(),
             current_at: None,
-            earlier_have_more: false,
         }
     }
 
@@ -86,21 +83,18 @@ impl Census {
     }
 
     /// Decides whether this host may hold shards. The hosts that hold shards keep working, and the others wait until they have all left.
-    pub fn restriction(&mut self) -> Restriction {
+    pub fn restriction(&self) -> Restriction {
         let Some(now) = self.current_at else {
             return Restriction {
                 must_wait: true,
                 ..Restriction::default()
             };
         };
-        let earlier_differ = self.earlier_differ(now);
         let own = self.options.shards;
         let (mut differing, mut they_work, mut we_work) = (BTreeSet::new(), false, false);
         for (id, holder, profile) in self.live(now) {
             let is_shard = matches!(id, LeaseId::Shard(_));
-            if self.is_surplus(id)
-                || profile.map_or(earlier_differ, |profile| profile.shards != own)
-            {
+            if self.is_surplus(id) || profile.is_none_or(|profile| profile.shards != own) {
                 differing.insert(holder.to_owned());
                 they_work |= is_shard;
             } else {
@@ -131,27 +125,10 @@ impl Census {
             .filter(|(id, holder, profile)| {
                 matches!(id, LeaseId::Host(_))
                     && *holder != self.options.host
-                    && profile.is_none_or(|profile| !profile.is_starting)
+                    && profile.is_some_and(|profile| !profile.is_starting)
             })
             .map(|(_, holder, _)| holder.to_owned())
             .collect()
-    }
-
-    /// Infers from the leases of the shards whether the hosts without a profile use another number.
-    fn earlier_differ(&mut self, now: Timestamp) -> bool {
-        let earlier = Vec::from_iter(self.live(now).filter(|(.., profile)| profile.is_none()));
-        let is_member = |host: &str| self.entries.contains_key(&LeaseId::Host(host.to_owned()));
-        let hold_surplus = earlier
-            .iter()
-            .any(|(id, holder, _)| self.is_surplus(id) && is_member(holder));
-        // They may release those shards to this host, which ignores them.
-        self.earlier_have_more = hold_surplus || (self.earlier_have_more && !earlier.is_empty());
-        let exists = |shard: &u16| self.entries.contains_key(&LeaseId::Shard(*shard));
-        let first_missing = (0..self.options.shards).find(|shard| !exists(shard));
-        let have_fewer = first_missing.is_some_and(|first| {
-            first > 0 && !(first..self.options.shards).any(|shard| exists(&shard))
-        });
-        self.earlier_have_more || have_fewer
     }
 
     const fn is_surplus(&self, id: &LeaseId) -> bool {
@@ -214,10 +191,7 @@ mod tests {
             (Some(2), vec![], vec![], true),
             (Some(2), vec![], vec![1], false),
             (Some(2), vec![0], vec![1], true),
-            (None, vec![], vec![], false),
-            (None, vec![0, 1, 2], vec![], false),
-            (None, vec![0, 1], vec![], true),
-            (None, vec![3], vec![0, 1, 2], true),
+            (None, vec![0, 1, 2], vec![], true),
         ] {
             let mut census = census();
             renew(&mut census, "other", shards, &theirs, 0);
@@ -236,20 +210,10 @@ mod tests {
     #[test]
     fn a_host_stands_aside_only_while_another_one_serves() {
         let mut census = census();
-        renew(&mut census, "other", None, &[0, 1], 0);
+        renew(&mut census, "other", Some(3), &[0, 1], 0);
         renew(&mut census, "me", Some(3), &[2], 0);
         let [alive, dead] =
             [14_000, 15_000].map(|now| census.stand_aside(Timestamp::from_millis(now)));
         assert!(alive.stands_aside && alive.must_wait && !dead.stands_aside);
-    }
-
-    #[test]
-    fn an_earlier_host_still_differs_after_it_gives_up_its_surplus() {
-        let mut census = census();
-        renew(&mut census, "other", None, &[0, 1, 2, 3], 0);
-        renew(&mut census, "me", Some(3), &[], 0);
-        assert!(census.restriction().must_wait);
-        census.retain(|id| *id != LeaseId::Shard(3));
-        assert!(census.restriction().must_wait);
     }
 }

@@ -116,7 +116,6 @@ impl Run {
     ///
     /// # Errors
     /// Fails like [`authorize`].
-    #[doc(hidden)]
     pub fn authorize_unmarking(
         &self,
         target: &KubernetesRequest,

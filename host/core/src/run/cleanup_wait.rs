@@ -14,7 +14,6 @@ pub(super) struct CleanupWait {
 
 impl Run {
     /// Returns whether the current phase of a cleanup has asked for a wait.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_waited(&self) -> bool {
         self.outside.wait.earlier_statuses.is_some()

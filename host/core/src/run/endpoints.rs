@@ -20,7 +20,6 @@ impl Run {
     ///
     /// # Errors
     /// Fails if a field of the object is invalid, or if a request of a batch names no object.
-    #[doc(hidden)]
     pub fn resolve_endpoint(&self, request: &Request) -> ResolvedEndpoint {
         let Some(endpoint) = self.incomplete_endpoint(request) else {
             return Ok(None);
@@ -55,7 +54,6 @@ impl Run {
     }
 
     /// Returns whether a request's object answers for its failure. A method that no rule allows remains the module's fault.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_up_to_object(&self, request: &Request) -> bool {
         let Operation::Http(http) = &request.operation else {
@@ -68,7 +66,6 @@ impl Run {
     }
 
     /// Keeps the failures of an object's endpoint from counting against the module, and from delaying other objects.
-    #[doc(hidden)]
     #[must_use]
     pub fn confine_failures(&self, plan: &Plan, mut concluded: Conclusion) -> Conclusion {
         let of_run = concluded
@@ -106,7 +103,6 @@ impl Run {
     }
 
     /// Returns whether this version of the run's object has other endpoints than the run uses.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_outdated_endpoints(&self, object: &Value) -> bool {
         let values = |object: &Value| self.configurator.capabilities.endpoint_values(object);

@@ -73,7 +73,6 @@ impl Run {
     }
 
     /// Returns the value of `spec.parameters` that belongs to the run's module.
-    #[doc(hidden)]
     #[must_use]
     pub fn parameters(&self) -> &Document {
         self.module()

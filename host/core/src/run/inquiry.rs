@@ -11,6 +11,7 @@ use crate::desired::last_word::Authority;
 use crate::fault::Reaction;
 use crate::machine::action::{Entry, Role};
 use crate::plan::Failure;
+use crate::restore::Identity;
 use crate::result::RequestResult;
 use crate::retry::Attempts;
 use crate::time::Timestamp;
@@ -55,8 +56,11 @@ impl Run {
     ///
     /// # Errors
     /// Fails if there is no handler to ask.
-    #[doc(hidden)]
     pub fn inquire(&self, owner: RunMember, now: Timestamp) -> Result<(Self, Step), Silence> {
+        let origin = Identity {
+            configurator: self.configurator.uid.clone(),
+            uid: owner.uid.clone(),
+        };
         let start = RunStart {
             configurator: self.configurator.clone(),
             ceiling: self.ceiling.clone(),
@@ -77,7 +81,7 @@ impl Run {
                     return Err(Silence::Step);
                 }
                 let entry = Entry::of_phase(Role::Upkeep, 0, phase, 0, handler.clone());
-                Self::enter_leaf(start, &phase.name, entry, Vec::new(), now)
+                Self::enter_leaf(&origin, start, &phase.name, entry, Vec::new(), now)
             }
         };
         run.inquiry = Some(Inquiry::default());
@@ -86,14 +90,12 @@ impl Run {
     }
 
     /// Returns whether this run is an inquiry.
-    #[doc(hidden)]
     #[must_use]
     pub const fn is_inquiry(&self) -> bool {
         self.inquiry.is_some()
     }
 
     /// Returns the answer of an inquiry, or the step if the host may perform it. That is a call, or requests that only read.
-    #[doc(hidden)]
     pub fn judge(&self, step: Step) -> ControlFlow<Answer, Step> {
         let failed = |failure: Failure| {
             let is_of_host = failure.request_name.is_empty() && !failure.is_caused_by_module;

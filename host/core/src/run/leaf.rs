@@ -59,23 +59,10 @@ impl Run {
     ///
     /// A failed request or handler ends the run, and the machine decides what follows. The exception is a server that temporarily refuses a
     /// request or does not respond, which [parks](crate::parking) the run.
+    ///
+    /// The id and the seeds derive from `origin`, the uids that the object had before any restore.
     #[must_use]
     pub fn enter_leaf(
-        start: RunStart,
-        phase: &str,
-        entry: Entry,
-        results: Vec<(String, ResultEntry)>,
-        now: Timestamp,
-    ) -> (Self, Step) {
-        let uids = Vec::from_iter(start.members.iter().map(|member| member.uid.as_str()));
-        let id = visit_id(&start.configurator.uid, phase, entry.visit, &uids);
-        Self::enter_visit(id, start, phase, entry, results, now)
-    }
-
-    /// Works like [`enter_leaf`](Self::enter_leaf), but derives the id and the seeds from the uids that the object had before any restore.
-    #[must_use]
-    #[doc(hidden)]
-    pub fn enter_leaf_as(
         origin: &Identity,
         start: RunStart,
         phase: &str,
@@ -84,17 +71,6 @@ impl Run {
         now: Timestamp,
     ) -> (Self, Step) {
         let id = visit_id(&origin.configurator, phase, entry.visit, &[&origin.uid]);
-        Self::enter_visit(id, start, phase, entry, results, now)
-    }
-
-    fn enter_visit(
-        id: String,
-        start: RunStart,
-        phase: &str,
-        entry: Entry,
-        results: Vec<(String, ResultEntry)>,
-        now: Timestamp,
-    ) -> (Self, Step) {
         let mut run = Self::new(start, id, now);
         run.attempts = Attempts {
             failures: entry.attempt.saturating_sub(1),
@@ -184,7 +160,7 @@ impl Run {
 
     /// Returns the machine phase that the object is in. The result is empty in a chain.
     #[must_use]
-    pub fn visited_phase(&self) -> &str {
+    pub(crate) fn visited_phase(&self) -> &str {
         self.leaf.as_ref().map_or("", |leaf| leaf.phase.as_str())
     }
 

@@ -69,14 +69,12 @@ impl MemberReads {
 
 impl Run {
     /// Returns what the reads of members have shown so far.
-    #[doc(hidden)]
     #[must_use]
     pub const fn member_reads(&self) -> &MemberReads {
         &self.member_reads
     }
 
     /// Notes the object that the read of each of these entries has found.
-    #[doc(hidden)]
     pub fn note_member_reads(
         &mut self,
         found: Vec<(String, Option<MemberKey>)>,
@@ -87,7 +85,6 @@ impl Run {
     }
 
     /// Returns a set that a handler has just returned, if the host must check it before the next step.
-    #[doc(hidden)]
     pub fn take_unchecked_set(&mut self) -> Option<Arc<SetRequest>> {
         let is_due = std::mem::take(&mut self.member_reads.is_due);
         let request = self.returned_set().filter(|_| is_due)?;
@@ -96,7 +93,6 @@ impl Run {
     }
 
     /// Discards the output with the set, because the handler has not got the object of an entry, which exists.
-    #[doc(hidden)]
     pub fn on_missed_member(
         &mut self,
         (entry, key): (&str, &MemberKey),

@@ -52,7 +52,6 @@ pub struct RunOrigin {
 
 impl RunOrigin {
     /// Returns the latest tick that the object has lived through, whatever has started this run.
-    #[doc(hidden)]
     #[must_use]
     pub const fn last_tick(&self) -> Option<Timestamp> {
         self.period
@@ -61,14 +60,12 @@ impl RunOrigin {
 
 impl Run {
     /// Returns the origin for each of the [members](Self::members), in their order.
-    #[doc(hidden)]
     pub fn origins(&self) -> impl Iterator<Item = RunOrigin> {
         let members = self.members.iter();
         members.map(|member| self.origins.get(&member.uid).cloned().unwrap_or_default())
     }
 
     /// Sets the origin for each of the [members](Self::members), in their order.
-    #[doc(hidden)]
     pub fn set_origins(&mut self, origins: impl IntoIterator<Item = RunOrigin>) {
         let uids = self.members.iter().map(|member| member.uid.clone());
         self.origins = uids.zip(origins).collect();

@@ -122,7 +122,6 @@ impl RunEnd {
     }
 
     /// Returns whether all handlers and their requests have succeeded. The run may still wait for the members of its set.
-    #[doc(hidden)]
     #[must_use]
     pub const fn has_done_its_work(&self, has_phases_left: bool) -> bool {
         match self {
@@ -199,7 +198,6 @@ impl<R> RunOutcome<R> {
     }
 
     /// See [`RunEnd::has_done_its_work`].
-    #[doc(hidden)]
     #[must_use]
     pub const fn has_done_its_work(&self) -> bool {
         self.end.has_done_its_work(self.has_phases_left)

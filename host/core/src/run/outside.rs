@@ -66,7 +66,6 @@ struct Answer {
 
 impl Run {
     /// Takes the findings about the current plan. Call this before [`on_results`](Self::on_results).
-    #[doc(hidden)]
     pub fn note(&mut self, findings: Findings) {
         let outside = &mut self.outside;
         outside.is_redacted |= findings.is_redacted;
@@ -79,21 +78,18 @@ impl Run {
     }
 
     /// Returns whether the host has put its placeholder into an answer that the handlers may have seen.
-    #[doc(hidden)]
     #[must_use]
     pub const fn has_redacted_answer(&self) -> bool {
         self.outside.is_redacted
     }
 
     /// Returns whether the run has looked at an outside server, and has left no write open.
-    #[doc(hidden)]
     #[must_use]
     pub fn agrees_with_server(&self) -> bool {
         self.has_looked() && !self.outside.answers.values().any(|answer| answer.is_open)
     }
 
     /// Returns whether the run has read the state of an outside server.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_looked(&self) -> bool {
         self.outside
@@ -103,7 +99,6 @@ impl Run {
     }
 
     /// Returns the name of a POST whose answer a retry would keep.
-    #[doc(hidden)]
     #[must_use]
     pub fn kept_post(&self) -> Option<&str> {
         self.kept_write(
@@ -112,7 +107,6 @@ impl Run {
     }
 
     /// Returns the name of an HTTP write that only the memory of this run keeps from taking effect twice.
-    #[doc(hidden)]
     #[must_use]
     pub fn unguarded_write(&self) -> Option<&str> {
         let is_guarded = |url: &str| {
@@ -132,7 +126,6 @@ impl Run {
     }
 
     /// Returns the phase and the name of each request whose answer this attempt has.
-    #[doc(hidden)]
     pub fn answered(&self) -> impl Iterator<Item = (&str, &str)> {
         let answers = self.outside.answers.keys();
         answers.filter_map(|(position, name)| Some((&*self.phases().get(*position)?.name, &**name)))
@@ -166,7 +159,6 @@ impl Run {
     }
 
     /// Returns a digest of all that the run has read for these objects, beyond what its [trigger](crate::trigger) covers.
-    #[doc(hidden)]
     #[must_use]
     pub fn basis(&self, members: &[RunMember]) -> String {
         let mut parts = vec![self.parameters().to_string()];
@@ -185,7 +177,6 @@ impl Run {
     }
 
     /// Returns whether the run has received any answer.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_answers(&self) -> bool {
         !self.outside.answers.is_empty()

@@ -369,6 +369,13 @@ impl<'a> Harness<'a> {
     }
 }
 
+fn origin_of(start: &RunStart) -> crate::restore::Identity {
+    crate::restore::Identity {
+        configurator: start.configurator.uid.clone(),
+        uid: start.members[0].uid.clone(),
+    }
+}
+
 fn start(configurator: Configurator, names: &[&str]) -> RunStart {
     RunStart {
         configurator: Arc::new(configurator),

@@ -7,7 +7,6 @@ use crate::request::{KubernetesRequest, Operation};
 
 impl Run {
     /// Returns a warning if a suspended call reads something whose change starts no run.
-    #[doc(hidden)]
     #[must_use]
     pub fn unfollowed_read(&self, output: &HandlerOutput) -> Option<String> {
         let (configurator, watch) = (&self.configurator, &self.configurator.watch);

@@ -96,7 +96,6 @@ impl Invocation {
     }
 
     /// Gives the call the share of its objects' namespace, within that of its owner.
-    #[doc(hidden)]
     #[must_use]
     pub fn in_namespace(mut self, namespace: &str) -> Self {
         if !namespace.is_empty() {
@@ -108,7 +107,6 @@ impl Invocation {
     }
 
     /// Reports the call's CPU time to this meter.
-    #[doc(hidden)]
     #[must_use]
     pub fn metered(self, meter: Arc<CallMeter>) -> Self {
         Self { meter, ..self }

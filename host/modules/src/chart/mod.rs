@@ -35,7 +35,6 @@ pub fn read(path: &Path) -> Result<ModuleBytes, SourceError> {
 }
 
 /// Returns whether all links of a chart's folder lead into these folders.
-#[doc(hidden)]
 #[must_use]
 pub fn stays_within(path: &Path, roots: &[PathBuf]) -> bool {
     Listing::of(path, roots).is_ok()

@@ -39,7 +39,7 @@ impl Access {
         Self::for_host(options, &HostOptions::default())
     }
 
-    pub fn for_host(options: &RegistryOptions, host: &HostOptions) -> Self {
+    pub(crate) fn for_host(options: &RegistryOptions, host: &HostOptions) -> Self {
         let authorities = options.ca.iter();
         let authorities = authorities.flat_map(|authority| authority.certificates());
         let plain = options.plain_http.iter();

@@ -129,7 +129,7 @@ impl Login {
 
     /// Returns whether the login has credentials.
     #[must_use]
-    pub const fn has_credentials(&self) -> bool {
+    pub(crate) const fn has_credentials(&self) -> bool {
         !matches!(self.0, Credentials::Anonymous)
     }
 

@@ -14,13 +14,13 @@ mod signature;
 mod source;
 mod transport;
 
+/// A name in a registry, such as `ghcr.io/team/greeter:1.2` or `ghcr.io/team/greeter@sha256:…`.
+pub use oci_client::Reference;
+
 pub use self::artifact::{Artifact, ArtifactMetadata};
 pub use self::authority::{CaCertificates, CaCertificatesError};
 pub use self::client::{Registry, RegistryError, RegistryOptions, repository};
 pub use self::login::{Login, LoginError};
-#[doc(hidden)]
 pub use self::reference::parse_reference;
 pub use self::signature::{KeyError, Signature, Signer, SigningKey, is_signed};
 pub use self::source::Registries;
-/// A name in a registry, such as `ghcr.io/team/greeter:1.2` or `ghcr.io/team/greeter@sha256:…`.
-pub use oci_client::Reference;

@@ -228,7 +228,7 @@ impl Signer {
 
     /// Returns whether `signature` is this signer's signature of the manifest with this digest.
     #[must_use]
-    pub fn has_signed(&self, manifest: &str, signature: &Signature) -> bool {
+    pub(crate) fn has_signed(&self, manifest: &str, signature: &Signature) -> bool {
         let (true, Ok(bytes), Ok(key)) = (
             signature.covers(manifest),
             BASE64_STANDARD.decode(&signature.signature),

@@ -24,7 +24,6 @@ mod program;
 mod value;
 
 pub use self::condition::{Condition, ConditionError};
-#[doc(hidden)]
 pub use self::match_condition::MatchCondition;
 pub(crate) use self::meter::Budget;
 use self::{meter::BudgetExceeded, program::MeteredProgram};

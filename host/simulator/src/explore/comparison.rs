@@ -9,7 +9,7 @@ use crate::outcome::Outcome;
 
 /// Removes the values that the server allocates, because they depend on the requests that came before.
 fn remove_allocated(object: &mut Value) {
-    let places: &[&str] = match configurator_host::objects::text(object, "/kind") {
+    let places: &[&str] = match configurator_cluster::objects::text(object, "/kind") {
         "Service" => &[
             "/spec/clusterIP",
             "/spec/clusterIPs",
@@ -73,7 +73,7 @@ pub(super) fn state(outcome: &Outcome) -> Value {
                 metadata.remove("annotations");
             }
         }
-        let part = |pointer: &str| configurator_host::objects::text(&object, pointer);
+        let part = |pointer: &str| configurator_cluster::objects::text(&object, pointer);
         let name = format!(
             "{} {}/{}",
             part("/kind"),

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use configurator_host::modules::{ModulePolicies, ModuleSource as _, source_code};
 use configurator_host::observer::Notice;
-use configurator_host::resource::{self, ModuleSpec};
+use configurator_modules::{ModulePolicies, ModuleSource as _, source_code};
+use configurator_resource::{self as resource, ModuleSpec};
 use kube::Api;
 use serde_json::Value;
 

@@ -1,6 +1,6 @@
 //! Checks that the API refuses a write of a scenario.
 
-use configurator_host::objects::ObjectError;
+use configurator_cluster::objects::ObjectError;
 
 use super::{BoxError, World};
 use crate::scenario::Denial;

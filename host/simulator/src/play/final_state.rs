@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
+use configurator_cluster::objects::{self, text};
 use configurator_core::desired::marks;
 use configurator_core::partition::NAMESPACES;
 use configurator_core::request::{ObjectRef, api_version, group_of};
-use configurator_host::objects::{self, text};
 use configurator_host::observer::Notice;
-use configurator_host::resource;
-use configurator_host::resource::object_set::{MemberSpec, ObjectSet, StoreSpec};
-use configurator_host::sinks::configstore::{ConfigStore as _, is_host_key};
-use configurator_host::sinks::secretstore::is_host_secret;
+use configurator_resource as resource;
+use configurator_resource::object_set::{MemberSpec, ObjectSet, StoreSpec};
+use configurator_sinks::configstore::{ConfigStore as _, is_host_key};
+use configurator_sinks::secretstore::is_host_secret;
 use k8s_openapi::api::core::v1::ServiceAccount;
 use k8s_openapi::api::events::v1::Event;
 use kube::api::{Api, ApiResource, DynamicObject, ListParams, TypeMeta};
@@ -21,15 +21,6 @@ use crate::matching;
 use crate::outcome::{Outcome, refusals};
 use crate::rejections::RejectedMember;
 use crate::scenario::{Expectation, ObjectName};
-
-/// The reasons of the Events that only a scenario with `recovery` records.
-const DIAGNOSTIC_REASONS: [&str; 5] = [
-    "ApiWarning",
-    "AttemptFailed",
-    "CleanupSkipped",
-    "SecretStored",
-    "StatusRedacted",
-];
 
 impl World<'_> {
     /// Notes what a step `expect` misses. After an injected fault, the state between two steps may differ.
@@ -96,10 +87,6 @@ impl World<'_> {
             .filter(|event| event.reporting_controller.as_deref() == Some("configurator"))
             // This Event comes with a status write, which a scenario does not wait for.
             .filter(|event| event.reason.as_deref() != Some("WebhookFailing"))
-            .filter(|event| {
-                self.recovers()
-                    || !DIAGNOSTIC_REASONS.contains(&event.reason.as_deref().unwrap_or_default())
-            })
             .map(|event| {
                 format!(
                     "{}: {}",

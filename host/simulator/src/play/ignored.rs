@@ -115,7 +115,8 @@ impl World<'_> {
 
     async fn is_namespaced(&self, api_version: &str, kind: &str) -> Result<bool, BoxError> {
         let group = configurator_core::request::group_of(api_version);
-        let found = configurator_host::objects::preferred_kind(&self.client, group, kind).await?;
+        let found =
+            configurator_cluster::objects::preferred_kind(&self.client, group, kind).await?;
         Ok(found.is_some_and(|(_, capabilities)| {
             capabilities.scope == kube::discovery::Scope::Namespaced
         }))

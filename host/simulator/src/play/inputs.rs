@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use configurator_cluster::objects::{self, ObjectError, text};
 use configurator_core::document::Document;
 use configurator_core::layers::Write;
-use configurator_host::objects::{self, ObjectError, text};
-use configurator_host::resource::{self, flow::resource_of};
-use configurator_host::sinks::configstore::ConfigStore as _;
-use configurator_host::sinks::secretstore::SecretStore as _;
 use configurator_host::workloads;
+use configurator_resource::{self as resource, flow::resource_of};
+use configurator_sinks::configstore::ConfigStore as _;
+use configurator_sinks::secretstore::SecretStore as _;
 use kube::ResourceExt as _;
 use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams, ValidationDirective};
 use serde_json::{Value, json};
@@ -41,8 +41,7 @@ impl World<'_> {
         for file in &self.scenario.manifests {
             let file = self.scenario.resolve_path(file);
             for object in files::objects(&file, &mut Vec::new())? {
-                self.apply(&self.converter.object(resource_of(object))?)
-                    .await?;
+                self.apply(&resource_of(object)).await?;
             }
         }
         for document in &self.scenario.objects {
@@ -107,7 +106,7 @@ impl World<'_> {
             return Err("an object of the scenario is empty; check its indentation".into());
         }
         for object in files::with_sources(document.clone(), &self.declared_in)? {
-            self.apply(&self.converter.object(object)?).await?;
+            self.apply(&object).await?;
         }
         Ok(())
     }

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use configurator_cluster::objects::{self, items, text};
 use configurator_core::desired::ownership::pod_spec;
 use configurator_core::graph::pods::WORKLOADS;
 use configurator_core::request::api_version;
-use configurator_host::objects::{self, items, text};
 use kube::api::{ApiResource, ListParams};
 use kube::core::{GroupVersionKind, TypeMeta};
 use serde_json::Value;

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use configurator_apiserver::{ApiServer, ApiServerOptions};
-use configurator_host::clock::VirtualClock;
-use configurator_host::objects;
-use configurator_host::resource::definitions;
+use configurator_cluster::objects;
+use configurator_resource::definitions;
 use configurator_store::Store;
+use configurator_tasks::clock::VirtualClock;
 use kube::Client;
 use kube::api::PatchParams;
 use tokio::sync::OnceCell;
@@ -14,14 +14,12 @@ use tokio::sync::OnceCell;
 use super::BoxError;
 use super::inputs::MANAGER;
 use crate::api::{Random, options_with};
-use crate::compat::{self, Converter};
 use crate::scenario::Scenario;
 
 /// An API with the host's CustomResourceDefinitions. Applying them is slow, and an [exploration](crate::explore) runs one scenario many
 /// times.
 pub(crate) struct Template<'a> {
     pub(crate) scenario: &'a Scenario,
-    pub(super) converter: Converter,
     /// The API, and the generator of its uids. The first fork creates them.
     prepared: OnceCell<(ApiServer, Arc<Random>)>,
 }
@@ -30,7 +28,6 @@ impl<'a> Template<'a> {
     pub(crate) fn new(scenario: &'a Scenario) -> Self {
         Self {
             scenario,
-            converter: Converter::of(scenario),
             prepared: OnceCell::new(),
         }
     }
@@ -48,16 +45,10 @@ impl<'a> Template<'a> {
         let random = Random::new(self.scenario.seed);
         let api = ApiServer::open(Store::memory(), self.options(clock, random.clone())).await?;
         let client = Client::new(api.clone(), "default");
-        let mut sequence = random.clone();
-        for (index, definition) in definitions().into_iter().enumerate() {
-            // The objects of an old scenario keep their uids, so the later definitions draw theirs from another sequence.
-            if index == compat::DEFINITIONS && self.converter.is_old() {
-                sequence = random.fork();
-                random.reseed(!self.scenario.seed);
-            }
+        for definition in definitions() {
             objects::apply(&client, &definition, &PatchParams::apply(MANAGER)).await?;
         }
-        Ok((api, sequence))
+        Ok((api, random))
     }
 
     fn options(&self, clock: VirtualClock, random: Arc<Random>) -> ApiServerOptions {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use configurator_cluster::objects::{self, items, text};
 use configurator_core::authorization::{Caller, authorize};
 use configurator_core::capability::scope::{SAME_AS_OBJECT, is_scoped};
 use configurator_core::capability::{Capabilities, host_of};
@@ -13,8 +14,8 @@ use configurator_core::handler::{HandlerOutput, Outcome};
 use configurator_core::layers::key_of;
 use configurator_core::request::{Inquiry, ObjectRef, OnError, Operation, Request};
 use configurator_core::run::Run;
-use configurator_host::objects::{self, items, text};
-use configurator_host::{compat, declaration, resource};
+use configurator_host::internal::declaration;
+use configurator_resource as resource;
 use kube::Client;
 use kube::api::{ApiResource, GroupVersionKind};
 use kube::discovery::Scope;
@@ -436,8 +437,7 @@ pub(crate) async fn gaps_at_start(
             .await;
         rules.extend(rule.map(|rule| (Basis::Refused, rule)));
     }
-    for mut capabilities in declared {
-        compat::upgrade_capabilities(&mut capabilities);
+    for capabilities in declared {
         for (sink, all) in
             serde_json::from_value::<BTreeMap<String, Vec<_>>>(capabilities).unwrap_or_default()
         {

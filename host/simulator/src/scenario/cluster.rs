@@ -1,6 +1,6 @@
 //! The format of the responses that only a real cluster could give.
 
-use configurator_host::resource::duration;
+use configurator_resource::duration;
 use k8s_openapi::ByteString;
 use k8s_openapi::schemars::{self, JsonSchema};
 use kube::core::Duration;

@@ -53,7 +53,6 @@ impl State {
     }
 }
 
-#[doc(hidden)]
 impl StoreWatch {
     /// Returns the client, the namespace and the label selector for the watch request.
     pub fn subject(&self) -> (&Client, &str, String) {

@@ -83,7 +83,6 @@ impl CurrentFence {
     }
 
     /// Returns the host that has raised this fence.
-    #[doc(hidden)]
     #[must_use]
     pub fn holder(&self) -> Option<&str> {
         self.parse_value().1
@@ -156,7 +155,6 @@ impl Fence {
     }
 
     /// Returns whether a store has refused a write with this fence.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_refused(&self) -> bool {
         self.refusal.0.load(Ordering::Relaxed)

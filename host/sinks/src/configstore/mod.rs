@@ -32,7 +32,6 @@ use super::{Scope, Sink, misrouted};
 use crate::blobs::StoreWatch;
 
 /// The key in which a [shared](ConfigStore::is_shared) store records the cluster that has claimed it.
-#[doc(hidden)]
 pub const OWNER_KEY: &str = "owner";
 
 /// A key-value store for configuration.

@@ -87,7 +87,6 @@ impl KubernetesSink {
     ///
     /// # Errors
     /// Fails if that discovery has failed.
-    #[doc(hidden)]
     pub async fn recent_discovery(
         &self,
         inquiry: Inquiry,

@@ -9,9 +9,9 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_store::{OpenError, Store, StoreError, StoreOptions, Transaction, WriteError};
 use serde::{Deserialize, Serialize};
 
+use super::format_1::deleted_version;
 use super::{SealingKey, Secret, SecretStore, generic, version_conflict};
 use crate::cipher::Cipher;
-use crate::compat::deleted_version;
 
 /// A secret store in one file, or in memory. The store seals (encrypts and authenticates) values with XChaCha20-Poly1305. Names are not
 /// secret, but a sealed value opens only under its own name.

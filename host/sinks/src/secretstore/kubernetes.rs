@@ -142,7 +142,6 @@ impl KubernetesSecretStore {
     }
 }
 
-#[doc(hidden)]
 impl StoreWatch {
     /// Returns the version of the Secret in which the store has just read or written this secret.
     pub fn version_of_secret(

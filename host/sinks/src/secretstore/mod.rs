@@ -3,6 +3,7 @@
 //! A *partition* is the part of a store that belongs to the Configurators of one namespace, or to all ClusterConfigurators.
 
 mod embedded;
+mod format_1;
 mod kubernetes;
 mod sealing_key;
 

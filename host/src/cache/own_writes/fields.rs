@@ -2,11 +2,11 @@
 //!
 //! The digest of an object's content leaves these fields out, so it does not show their removal.
 
+use configurator_cluster::objects::{hash, text};
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
 use serde_json::Value;
 
-use crate::objects::{hash, text};
 use crate::watching::watched::LazyObject;
 
 /// A field manager of a Configurator. The host follows no fields of the others, which count as the nearer one.

@@ -9,9 +9,9 @@ use configurator_core::queue::RunCause;
 use configurator_core::request::ObjectRef;
 use configurator_core::run::{Call, Run, RunMember};
 use configurator_core::time::Timestamp;
+use configurator_tasks::clock::SharedClock;
 use parking_lot::Mutex;
 
-use crate::clock::SharedClock;
 use crate::telemetry::redaction::{Redacted, Redactor};
 use crate::watching::informers::CachedObject;
 use crate::watching::watched::LazyObject;

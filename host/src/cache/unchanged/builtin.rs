@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use configurator_cluster::objects::{items, text};
 use configurator_schema::apply::{ApplyRequest, apply};
 use configurator_schema::managed::Writer;
 use configurator_schema::{FieldSet, Schema, builtin, builtin_defaults};
 use serde_json::Value;
 
 use super::Apply;
-use crate::objects::{items, text};
 
 /// A built-in kind.
 pub(super) struct Kind<'a> {

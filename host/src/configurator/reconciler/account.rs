@@ -1,16 +1,16 @@
 //! Checks that a Configurator can act as its ServiceAccount, and that the ServiceAccount has the permissions needed at startup.
 
+use configurator_cluster::impersonation::{self, ImpersonationError, acting_as};
+use configurator_cluster::objects;
 use configurator_core::configurator::Configurator;
 use configurator_core::service_account::ServiceAccount;
+use configurator_resource::ConfiguratorSpec;
 
-use crate::cluster::impersonation::{self, ImpersonationError, acting_as};
 use crate::configurator::status::Refusal;
 use crate::declaration::permissions::{Permission, Permissions, WatchedResource};
 use crate::host_context::HostContext;
-use crate::objects;
-use crate::resource::ConfiguratorSpec;
 use crate::telemetry::report::reason::Reason;
-use crate::tenancy::permissions::is_allowed;
+use crate::tenancy::permissions::{NeededPermission, is_allowed};
 
 /// Checks that the API server accepts the impersonation, and that the ServiceAccount may read the objects that the spec refers to.
 pub(super) async fn check_account(
@@ -79,7 +79,14 @@ pub(super) async fn check_permissions_of(
                 let message = format!(
                     "the {account} may not {permission}: grant the permission with a Role and a RoleBinding; the host retries"
                 );
-                return Err(Refusal::denied(Reason::ServiceAccountForbidden, message));
+                let needed = NeededPermission {
+                    permission,
+                    account: Some(account.clone()),
+                };
+                return Err(Refusal {
+                    missing: Some(Box::new(needed.into())),
+                    ..Refusal::denied(Reason::ServiceAccountForbidden, message)
+                });
             }
             Err(error) => {
                 let message = format!(

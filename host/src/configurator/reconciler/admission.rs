@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use configurator_resource as resource;
+
 use super::Reconciler;
 use super::events::ReconcilerEvent;
 use crate::host_context::HostContext;
-use crate::resource;
 use crate::tenancy::policies::{NamespacePolicy, PolicyChanges};
 use crate::watching::informers::namespace_changes::NamespaceReceiver;
 

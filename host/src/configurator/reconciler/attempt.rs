@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use configurator_core::restore::RESTORE_LABEL;
 use configurator_core::rollout::choice::{self, Declared, Refused, Stored, Substitute, Worker};
+use configurator_modules::SourceError;
+use configurator_resource as resource;
 use futures::future::BoxFuture;
 use kube::ResourceExt as _;
 
@@ -14,8 +16,6 @@ use super::{pin, source};
 use crate::configurator::status::Refusal;
 use crate::declaration::FlowSet;
 use crate::host_context::HostContext;
-use crate::modules::SourceError;
-use crate::resource;
 use crate::rollout::canary;
 use crate::rollout::last_good::{AllRecords, Doubt, LastGoodRevision, LastGoodStore, Record};
 use crate::rollout::version::Identity;

@@ -1,10 +1,13 @@
 //! Checks a Configurator before the host fetches anything on its behalf.
 
 use std::sync::Arc;
-use std::time::Duration;
 
+use configurator_cluster::impersonation::acting_as;
+use configurator_cluster::objects;
 use configurator_core::configurator::Configurator;
 use configurator_core::partition::Partition;
+use configurator_resource as resource;
+use configurator_sinks::partitions::namespace_uid;
 use kube::Client;
 
 use super::account::check_account;
@@ -12,17 +15,13 @@ use super::load::check_memory;
 use super::policy::check_policy;
 use super::quotas::check_configurators;
 use super::remaining_sets::check_sets;
-use crate::cluster::impersonation::acting_as;
 use crate::configurator::status::Refusal;
 use crate::declaration::{self, FlowSet};
 use crate::host_context::HostContext;
-use crate::objects;
 use crate::parameters::SourcedParameters;
 use crate::records::partitions::{self, Access};
-use crate::resource;
 use crate::rollout::source_code::SourceTexts;
 use crate::rollout::version::merged;
-use crate::sinks::partitions::namespace_uid;
 use crate::telemetry::report::reason::Reason;
 use crate::tenancy::policies::NamespacePolicy;
 
@@ -48,10 +47,6 @@ pub(super) async fn check(
     let mut configurator = declaration::check(resource, flows)
         .map_err(|error| Refusal::new(Reason::Invalid, error.to_string()))?;
     configurator.retry.max_retry_after = host.settings.max_retry_after;
-    configurator.retry.recovers = host.settings.recovers;
-    if !host.settings.recovers && configurator.deletion.timeout == Duration::MAX {
-        configurator.deletion.timeout = Duration::from_mins(10);
-    }
     configurator.limits.status_size = host.settings.max_status_size;
     let policy = host.tenancy.policies.wait_for(&key.namespace).await;
     check_policy(&policy, &mut configurator, resource)?;

@@ -6,15 +6,15 @@ use std::sync::Arc;
 
 use configurator_core::rollout::choice::{Stable, Start, Strategy};
 use configurator_guest::module::Module;
+use configurator_resource::{
+    Configurator, ConfiguratorStatus, RolledBackStatus, RolloutStatus, StageStatus,
+};
 use kube::ResourceExt as _;
 
 use super::handlers::check_handlers;
 use super::load::{LoadedConfigurator, predecessor_missing};
 use super::{Reconciler, pin};
 use crate::configurator::status::Refusal;
-use crate::resource::{
-    Configurator, ConfiguratorStatus, RolledBackStatus, RolloutStatus, StageStatus,
-};
 use crate::rollout::canary::{self, ROLLBACK_REVISION_ANNOTATION};
 use crate::rollout::last_good::Record;
 use crate::rollout::version::{Identity, Inline, Version, merged, revision_of};

@@ -3,13 +3,13 @@
 //! A *claim* is a Lease that records which group of hosts runs a Configurator.
 
 use configurator_core::time::Timestamp;
+use configurator_tasks::in_background;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use kube::ResourceExt as _;
 
 use super::Reconciler;
 use crate::shards::{ClaimFault, ConfiguratorClaim};
-use crate::tasks::in_background;
 use crate::telemetry::metrics::{Duty, HostProblem};
 use crate::telemetry::observer::Notice;
 use crate::watching::mailbox::take_output;

@@ -3,6 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_modules::SourceError;
+use configurator_resource::Configurator;
+use configurator_tasks::in_background;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use tokio::sync::watch;
@@ -14,9 +17,6 @@ use crate::configurator::status::{Refusal, durability};
 use crate::declaration::permissions::WatchedResource;
 use crate::declaration::{self, FlowSet};
 use crate::host_context::HostContext;
-use crate::modules::SourceError;
-use crate::resource::Configurator;
-use crate::tasks::in_background;
 use crate::telemetry::report::reason::Reason;
 use crate::tenancy::permissions::{PermissionVerdict, review_refused};
 use crate::watching::mailbox::take_output;

@@ -4,17 +4,17 @@ use std::pin::pin;
 use std::time::Duration;
 
 use configurator_core::time::Timestamp;
+use configurator_modules::SourceError;
+use configurator_tasks::clock::sleep_until;
+use configurator_tasks::if_some;
 use tokio::sync::watch;
 
 use super::attempt::LoadResult;
 use super::terminating::Checks;
 use super::{Reconciler, StopReason};
-use crate::clock::sleep_until;
 use crate::configurator::status::Refusal;
 use crate::configurator::status_reporter::StatusEvent;
-use crate::modules::SourceError;
 use crate::shards::{ClaimFault, changed};
-use crate::tasks::if_some;
 use crate::tenancy::permissions::ReviewOutcome;
 use crate::watching::informers::RBAC_DELAY;
 use crate::worker::{WorkerHandle, WorkerReport};

@@ -10,6 +10,8 @@ use std::time::Duration;
 
 use configurator_core::backoff::jittered;
 use configurator_core::time::Timestamp;
+use configurator_resource as resource;
+use configurator_tasks::in_background;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 
@@ -18,8 +20,6 @@ use super::Reconciler;
 use super::events::ReconcilerEvent;
 use super::load::LoadedConfigurator;
 use crate::configurator::status::Refusal;
-use crate::resource;
-use crate::tasks::in_background;
 use crate::tenancy::policies::NamespacePolicy;
 use crate::watching::mailbox::take_output;
 

@@ -59,9 +59,7 @@ fn check_capabilities(
         return Ok(());
     };
     let name = &handler.name;
-    let mut declared = declared.to_value();
-    crate::compat::upgrade_capabilities(&mut declared);
-    let requested = serde_json::from_value(declared)
+    let requested = serde_json::from_value(declared.to_value())
         .map_err(|error| error.to_string())
         .and_then(|spec| declaration::capabilities(&spec).map_err(|error| error.to_string()));
     let mut requested = requested.map_err(|error| {

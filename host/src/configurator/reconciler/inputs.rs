@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use configurator_core::time::Timestamp;
+use configurator_resource as resource;
+use configurator_tasks::if_some;
 use futures::future::BoxFuture;
 use kube::ResourceExt as _;
 use tokio::sync::watch;
@@ -13,9 +15,7 @@ use super::{RESEND_ANNOTATION, RETRY_ANNOTATION, Reconciler};
 use crate::declaration::{self, FlowSet};
 use crate::host_context::HostContext;
 use crate::parameters::ParameterSources;
-use crate::resource;
 use crate::rollout::canary::{ROLLBACK_ANNOTATION, ROLLBACK_REVISION_ANNOTATION};
-use crate::tasks::if_some;
 use crate::watching::mailbox::take_output;
 use crate::webhooks::registration::Registration;
 

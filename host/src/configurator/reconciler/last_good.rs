@@ -7,6 +7,8 @@ use std::time::Duration;
 use configurator_core::fault::Fault;
 use configurator_core::last_good::{MAX_PER_NAMESPACE, MAX_TOTAL};
 use configurator_core::time::Timestamp;
+use configurator_resource::{Configurator, RolledBackStatus};
+use configurator_tasks::in_background;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use kube::ResourceExt as _;
@@ -16,13 +18,11 @@ use super::Reconciler;
 use super::load::LoadedConfigurator;
 use crate::declaration::{FlowSet, Flows, format_bytes};
 use crate::host_context::HostContext;
-use crate::resource::{Configurator, RolledBackStatus};
 use crate::rollout::last_good::modules::KeptModules;
 use crate::rollout::last_good::parameters::OwnParameters;
 use crate::rollout::last_good::{KeptModule, LastGoodRevision, Record, add_rejected};
 use crate::rollout::version::revision_of;
 use crate::shards::{Permit, Shards};
-use crate::tasks::in_background;
 use crate::watching::mailbox::take_output;
 
 /// The time for which a status waits for the record. A status that is ahead makes the record unusable.

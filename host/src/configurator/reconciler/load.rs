@@ -4,12 +4,15 @@
 
 use std::sync::Arc;
 
+use configurator_cluster::objects;
 use configurator_core::authorization::check_all_rules;
 use configurator_core::ceiling::Ceiling;
 use configurator_core::configurator::{Configurator, StateLocation};
 use configurator_core::request::{ObjectRef, api_version};
 use configurator_guest::bytes::ModuleBytes;
 use configurator_guest::module::Module;
+use configurator_modules::ModulePolicies;
+use configurator_resource as resource;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::ApiResource;
 use kube::core::{GroupVersionKind, Selector};
@@ -24,11 +27,8 @@ use crate::declaration::permissions::WatchedResource;
 use crate::declaration::{self, format_bytes};
 use crate::host_context::HostContext;
 use crate::machine::state_schema;
-use crate::modules::ModulePolicies;
-use crate::objects;
 use crate::parameters::{ParameterSources, SourcedParameters};
 use crate::recording::Recorder;
-use crate::resource;
 use crate::rollout::canary;
 use crate::rollout::last_good::LastGoodRevision;
 use crate::rollout::pinned_modules::PinnedModules;

@@ -13,15 +13,17 @@ use configurator_guest::digest::Digest;
 use configurator_guest::load::LoadError;
 use configurator_guest::module::Module;
 use configurator_guest::owner::owner_of;
+use configurator_modules::{FetchedModule, PolicyError, PolicyOwner, SourceError};
+use configurator_resource::{
+    self as resource, ConfiguratorSpec, ConfiguratorStatus, DeclaredModule, SourceSpec,
+};
 
 use super::handlers::check_handlers;
 use super::webhooks::check_webhook_handlers;
 use crate::configurator::status::Refusal;
 use crate::effects::call_mode::CallMode;
 use crate::host_context::HostContext;
-use crate::modules::{FetchedModule, PolicyError, PolicyOwner, SourceError};
 use crate::recording::Recorder;
-use crate::resource::{self, ConfiguratorSpec, ConfiguratorStatus, DeclaredModule, SourceSpec};
 use crate::rollout::last_good::modules::KeptModules;
 use crate::rollout::last_good::{KeptModule, LastGoodRevision};
 use crate::rollout::pinned_modules::PinnedModules;
@@ -288,11 +290,11 @@ fn fetch_refusal(declared: DeclaredModule<'_>, error: &SourceError) -> Refusal {
 
 #[cfg(test)]
 mod tests {
+    use configurator_resource::ModuleSpec;
     use expect_test::expect;
     use serde_json::json;
 
     use super::*;
-    use crate::resource::ModuleSpec;
 
     #[test]
     fn a_denied_reference_names_the_field_of_its_module() {

@@ -1,9 +1,9 @@
 //! Reports what happens to a Configurator.
 
+use configurator_resource::{RolloutStatus, StageStatus};
 use kube::ResourceExt as _;
 
 use super::Reconciler;
-use crate::resource::{RolloutStatus, StageStatus};
 use crate::telemetry::events::{HostEvent, Subject};
 use crate::telemetry::observer::Notice;
 use crate::telemetry::report::reason::Reason;

@@ -3,12 +3,12 @@
 use std::borrow::Cow;
 
 use configurator_guest::module::Module;
+use configurator_resource::{Configurator, ConfiguratorSpec, kind_of};
 
 use super::Reconciler;
 use super::load::LoadedConfigurator;
 use crate::configurator::status::PINNED;
 use crate::host_context::HostContext;
-use crate::resource::{Configurator, ConfiguratorSpec, kind_of};
 use crate::rollout::canary::is_rollback;
 use crate::rollout::source_code::SourceTexts;
 use crate::tenancy::policies::NamespacePolicy;

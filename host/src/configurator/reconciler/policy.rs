@@ -1,9 +1,9 @@
 //! Checks a Configurator against the policies for its namespace.
 
 use configurator_core::configurator::Configurator;
+use configurator_resource as resource;
 
 use crate::configurator::status::Refusal;
-use crate::resource;
 use crate::telemetry::report::reason::Reason;
 use crate::tenancy::policies::NamespacePolicy;
 

@@ -1,6 +1,8 @@
 //! Loads a Configurator for a preview. This publishes nothing, records nothing and uses no quota.
 
 use configurator_guest::bytes::ModuleBytes;
+use configurator_resource as resource;
+use configurator_resource::StageStatus;
 use kube::ResourceExt as _;
 use kube::core::Selector;
 use serde_json::Value;
@@ -9,13 +11,12 @@ use super::check::{CheckedConfigurator, check};
 use super::load::{check_state, select_namespaces, watched_kinds};
 use super::modules::ModuleLoader;
 use crate::configurator::status::Refusal;
+use crate::declaration;
 use crate::host_context::HostContext;
 use crate::parameters::SourcedParameters;
 use crate::planner::{PreviewConfigurator, for_plans};
-use crate::resource::StageStatus;
 use crate::rollout::version::merged;
 use crate::telemetry::report::reason::Reason;
-use crate::{declaration, resource};
 
 /// Checks and loads a Configurator. `stored` is its spec in the cluster. `module` replaces its main module. The function takes
 /// the ConfigMaps with its source code out of `manifests`, and assumes that they are applied. With `shows_rollout`, it loads the new revision

@@ -1,13 +1,13 @@
 //! Checks a Configurator against the quotas of its namespace.
 
+use configurator_cluster::impersonation::acting_as;
+use configurator_cluster::objects;
 use configurator_core::configurator::Configurator;
+use configurator_resource as resource;
 use kube::api::{ApiResource, ListParams};
 
-use crate::cluster::impersonation::acting_as;
 use crate::configurator::status::Refusal;
 use crate::host_context::HostContext;
-use crate::objects;
-use crate::resource;
 use crate::telemetry::report::reason::Reason;
 use crate::tenancy::policies::NamespacePolicy;
 

@@ -4,11 +4,16 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use configurator_cluster::impersonation::acting_as;
+use configurator_cluster::objects;
 use configurator_core::configurator::{Configurator, DeletionDetection};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
 use configurator_core::service_account::ServiceAccount;
+use configurator_resource as resource;
+use configurator_resource::SetsDeletionSpec;
+use configurator_resource::object_set::ObjectSet;
 use kube::api::{ApiResource, PatchParams};
 use kube::{Client, ResourceExt as _};
 use serde_json::json;
@@ -16,14 +21,9 @@ use serde_json::json;
 use super::Reconciler;
 use super::remaining_cleanups::{Cleanups, may_guard};
 use super::remaining_sets::remaining_set;
-use crate::cluster::impersonation::acting_as;
 use crate::declaration;
 use crate::deletion::finalizer::Finalizer;
 use crate::deletion::holders::{self, Holder, KINDS_ANNOTATION, OWN_FINALIZER, kind_name};
-use crate::objects;
-use crate::resource;
-use crate::resource::SetsDeletionSpec;
-use crate::resource::object_set::ObjectSet;
 use crate::telemetry::report::ReconcilerReport;
 
 /// The delay before the host retries a failed removal of finalizers.
@@ -115,7 +115,8 @@ impl Reconciler {
             if is_guarded {
                 return holders::release_configurator(&host.client, &resource).await;
             }
-            let fault = |error| crate::cluster::faults::fault_of("the Configurator", true, &error);
+            let fault =
+                |error| configurator_cluster::faults::fault_of("the Configurator", true, &error);
             if !may_guard(&host, &key).await.map_err(fault)? {
                 self.await_permission(&resource);
                 return Ok(());

@@ -7,6 +7,8 @@ use configurator_core::backoff::jittered;
 use configurator_core::restore::RESTORE_LABEL;
 use configurator_core::rollout::choice::{Start, Worker};
 use configurator_core::time::Timestamp;
+use configurator_resource::{self as resource, ModeStatus};
+use configurator_tasks::in_background;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use kube::ResourceExt as _;
@@ -18,8 +20,6 @@ use super::load::LoadedConfigurator;
 use super::release::has_own_finalizer;
 use crate::configurator::status::{Refusal, durability};
 use crate::declaration::FlowSet;
-use crate::resource::{self, ModeStatus};
-use crate::tasks::in_background;
 use crate::telemetry::observer::Notice;
 use crate::telemetry::report::ReconcilerReport;
 use crate::telemetry::report::reason::Reason;
@@ -132,7 +132,7 @@ impl Reconciler {
         self.observed.generation = resource.metadata.generation.unwrap_or_default();
         self.observed.has_only_webhooks = resource.spec.has_only_webhooks();
         self.observed.mode = match resource.spec.machine {
-            // An earlier release could not read a third mode.
+            // The status has no mode for webhooks.
             None if self.observed.has_only_webhooks => None,
             None => Some(ModeStatus::Chain),
             Some(_) => Some(ModeStatus::Machine),
@@ -308,7 +308,7 @@ impl Reconciler {
             reason,
             message,
             may_change,
-            is_denial: _,
+            ..
         } = refusal;
         let key = resource.key();
         tracing::warn!(configurator = %key, reason, "{message}");

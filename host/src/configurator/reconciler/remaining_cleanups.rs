@@ -2,17 +2,17 @@
 
 use std::collections::{BTreeSet, HashSet};
 
+use configurator_cluster::impersonation::acting_as;
+use configurator_cluster::objects;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::ObjectRef;
+use configurator_resource::{self as resource, Configurator};
 use k8s_openapi::api::authorization::v1::ResourceAttributes;
 use kube::{Client, ResourceExt as _};
 
-use crate::cluster::impersonation::acting_as;
 use crate::deletion::holders::{self, Holder, kind_name};
 use crate::host_context::HostContext;
-use crate::objects;
 use crate::records::ledger::Ledger;
-use crate::resource::{self, Configurator};
 
 /// The number of objects that a message names.
 const MAX_NAMED: usize = 5;

@@ -2,6 +2,9 @@
 //!
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
+use configurator_cluster::objects;
+use configurator_resource as resource;
+use configurator_resource::object_set::ObjectSet;
 use kube::Client;
 use kube::api::ListParams;
 
@@ -9,9 +12,6 @@ use super::release::has_own_finalizer;
 use crate::configurator::status::Refusal;
 use crate::deletion::holders::{finalized_kinds, inventories, kind_name};
 use crate::host_context::HostContext;
-use crate::objects;
-use crate::resource;
-use crate::resource::object_set::ObjectSet;
 use crate::telemetry::report::reason::Reason;
 
 /// Returns one of the sets of a Configurator, or `None` if it has no sets.

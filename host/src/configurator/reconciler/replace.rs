@@ -2,16 +2,17 @@
 
 use std::sync::Arc;
 
+use configurator_cluster::identification::identified;
+use configurator_cluster::impersonation::acting_as;
 use configurator_core::configurator::{Configurator, DeletionDetection};
 use configurator_core::time::Timestamp;
+use configurator_resource as resource;
 
 use super::Reconciler;
 use super::load::{LoadedConfigurator, recorder};
 use super::release::has_own_finalizer;
 use crate::cache::own_writes::OwnWrites;
 use crate::cache::{CacheParts, ReadCache};
-use crate::cluster::identification::identified;
-use crate::cluster::impersonation::acting_as;
 use crate::declaration::schedule_past;
 use crate::deletion::finalizer::Finalizer;
 use crate::deletion::holders::finalized_kinds;
@@ -20,7 +21,6 @@ use crate::effects::suspect_requests::SuspectRequests;
 use crate::machine::state_store::StateStore;
 use crate::records::identity::Origins;
 use crate::records::ledger::Ledger;
-use crate::resource;
 use crate::restore::Detector;
 use crate::rollout::Rollout;
 use crate::rollout::pinned_modules::PinnedModules;

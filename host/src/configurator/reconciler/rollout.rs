@@ -15,6 +15,7 @@ use std::time::Duration;
 use configurator_core::rollout::choice::Start;
 use configurator_core::rollout::stage::Stage;
 use configurator_core::time::Timestamp;
+use configurator_resource::{self as resource, RolledBackStatus, RolloutStatus, StageStatus};
 use serde_json::{Map, Value};
 use tokio::sync::watch;
 
@@ -24,7 +25,6 @@ use self::plans::{Basis, Plans};
 use super::Reconciler;
 use super::choose::Choice;
 use super::load::LoadedConfigurator;
-use crate::resource::{self, RolledBackStatus, RolloutStatus, StageStatus};
 use crate::rollout::canary::Canary;
 use crate::rollout::last_good::parameters::OwnParameters;
 use crate::rollout::version::{Identity, Version};

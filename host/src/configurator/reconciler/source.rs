@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use configurator_core::time::Timestamp;
+use configurator_modules::{ModulePolicies, ModuleSource, SourceError};
+use configurator_resource::{ConfiguratorSpec, DeclaredModule};
+use configurator_tasks::in_background;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 
 use super::Reconciler;
-use crate::modules::{ModulePolicies, ModuleSource, SourceError};
-use crate::resource::{ConfiguratorSpec, DeclaredModule};
-use crate::tasks::in_background;
 use crate::watching::mailbox::take_output;
 
 /// Returns the modules that come from the host's [`ModuleSource`].

@@ -8,6 +8,8 @@ use std::time::Duration;
 
 use configurator_core::backoff::doubled;
 use configurator_core::time::Timestamp;
+use configurator_resource::Configurator;
+use configurator_tasks::in_background;
 use futures::future::BoxFuture;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::Api;
@@ -18,8 +20,6 @@ use super::events::ReconcilerEvent;
 use super::release::has_own_finalizer;
 use crate::deletion::holders::Holder;
 use crate::host_context::HostContext;
-use crate::resource::Configurator;
-use crate::tasks::in_background;
 use crate::telemetry::events::{HostEvent, Subject};
 use crate::watching::mailbox::take_output;
 

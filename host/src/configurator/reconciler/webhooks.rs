@@ -2,23 +2,23 @@
 
 use std::sync::{Arc, OnceLock};
 
+use configurator_cluster::impersonation::acting_as;
 use configurator_core::capability::{Capabilities, KubernetesRule};
 use configurator_core::configurator::Configurator;
 use configurator_core::handler::Accepts;
 use configurator_core::request::KubernetesVerb;
 use configurator_guest::module::Module;
+use configurator_resource as resource;
+use configurator_resource::webhooks::WebhooksSpec;
 use tokio::sync::{OnceCell, Semaphore, watch};
 
 use super::Reconciler;
 use super::account::check_permissions;
 use super::check::check;
 use super::load::{Earlier, LoadedConfigurator, load};
-use crate::cluster::impersonation::acting_as;
 use crate::configurator::status::{Refusal, WEBHOOK_FAILING};
 use crate::declaration::permissions::{Permissions, WatchedResource};
 use crate::host_context::HostContext;
-use crate::resource;
-use crate::resource::webhooks::WebhooksSpec;
 use crate::rollout::version::Version;
 use crate::telemetry::redaction::Redactor;
 use crate::telemetry::report::reason::Reason;

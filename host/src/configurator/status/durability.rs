@@ -1,9 +1,10 @@
 //! The condition `Durable`: what a restart of the host takes from a Configurator.
 
+use configurator_resource::{ConfiguratorSpec, DeletionBySpec};
+use configurator_sinks::is_safe;
+
 use super::ObservedState;
 use crate::host_context::Volatile;
-use crate::resource::{ConfiguratorSpec, DeletionBySpec};
-use crate::sinks::is_safe;
 
 const KEYS: &str = "spec.capabilities has rules for the config store, which each host keeps in memory, so a restart or a hand-over loses \
     the handlers' keys; configure etcd, or a volume for a single host";

@@ -2,10 +2,10 @@
 
 use configurator_core::fault::FaultKind;
 use configurator_core::request::SinkName;
+use configurator_resource::{FailureStatus, HostStatus, MissingPermission, SetsDeletionSpec};
 
 use super::conditions::{DEGRADED, READY};
 use super::{MAX_LIST_SIZE, ObservedState, newest};
-use crate::resource::{FailureStatus, HostStatus, MissingPermission, SetsDeletionSpec};
 use crate::telemetry::report::reason::Reason;
 use crate::tenancy::permissions::PermissionVerdict;
 
@@ -69,22 +69,11 @@ pub(super) fn to_listing(host: &HostStatus) -> Option<(&str, String)> {
 }
 
 pub(super) fn missing_permissions(state: &ObservedState) -> Vec<MissingPermission> {
-    let Some(PermissionVerdict::Refused { permissions, .. }) = &state.permitted else {
-        return Vec::new();
-    };
-    let missing = permissions.iter().cloned().map(|needed| MissingPermission {
-        service_account: needed
-            .account
-            .map(|account| format!("{}/{}", account.namespace, account.name))
-            .unwrap_or_default(),
-        verb: needed.permission.verb.to_owned(),
-        group: needed.permission.group,
-        resource: needed.permission.resource,
-        subresource: needed.permission.subresource,
-        namespace: needed.permission.namespace,
-        name: needed.permission.name,
-    });
-    missing.collect()
+    if let Some(PermissionVerdict::Refused { permissions, .. }) = &state.permitted {
+        return Vec::from_iter(permissions.iter().cloned().map(Into::into));
+    }
+    let refusal = state.refusal.as_ref();
+    Vec::from_iter(refusal.and_then(|refusal| refusal.missing.as_deref().cloned()))
 }
 
 /// Adds the command that ends deletions to the message of a condition that may hold them up.

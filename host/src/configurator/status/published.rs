@@ -1,10 +1,10 @@
 //! The part of a published status that the host needs later.
 
 use configurator_core::digest::digest_of;
+use configurator_resource::ConfiguratorStatus;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 
 use super::{conditions, troubles};
-use crate::resource::ConfiguratorStatus;
 
 /// A compact summary of a published status. It suffices to detect a changed status and to preserve the transition times of the conditions.
 #[derive(Clone)]

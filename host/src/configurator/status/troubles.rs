@@ -3,9 +3,9 @@
 
 use configurator_core::fault::FaultKind;
 use configurator_core::request::SinkName;
+use configurator_resource::{HostCondition, HostStatus};
 
 use super::{ObservedState, WEBHOOK_FAILING, objects_trouble};
-use crate::resource::{HostCondition, HostStatus};
 use crate::telemetry::report::reason::Reason;
 
 const WATCHING: &str = "Watching";
@@ -61,7 +61,7 @@ pub(super) fn of_all_hosts(
     let objects = objects_trouble(state, others)
         .filter(|(reason, _)| *reason != degraded && state.running.is_some());
     found.extend(objects.map(|trouble| condition(OBJECTS_HEALTHY, trouble)));
-    // Another host may refuse what this host runs, and an earlier release reports nothing but this reason.
+    // Another host may refuse what this host runs.
     let hidden = others
         .iter()
         .filter(|_| degraded != Reason::HostDegraded.name())

@@ -1,15 +1,15 @@
 //! Sends the status of a Configurator to the API server.
 
+use configurator_cluster::objects::{self, WrittenObject, apply_patch};
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
+use configurator_resource::{self as resource, ConfiguratorStatus, HostStatus};
 use kube::Client;
 use kube::api::{Patch, PatchParams};
 use kube::core::{Request, Status};
 use serde_json::{Value, json};
 
 use crate::configurator::status_fields::write_declared;
-use crate::objects::{self, WrittenObject, apply_patch};
-use crate::resource::{self, ConfiguratorStatus, HostStatus};
 
 /// Writes the status by server-side apply.
 ///

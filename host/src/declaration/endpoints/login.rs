@@ -7,12 +7,12 @@ use configurator_core::endpoint::login::{
 };
 use configurator_core::request::ObjectRef;
 use configurator_core::service_account::ServiceAccount;
-
-use super::{DeclarationError, ca, check_url, header, invalid_field, object, secret};
-use crate::resource::{
+use configurator_resource::{
     ClientAuthentication, EndpointCaSpec, EndpointSpec, OAuth2Spec, ServiceAccountReference,
     SigV4Spec, WebIdentitySpec,
 };
+
+use super::{DeclarationError, ca, check_url, header, invalid_field, object, secret};
 
 pub(super) fn check(
     spec: &EndpointSpec,

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use configurator_core::document::Document;
 use configurator_core::machine::tree::{Hook, Node, NodeRetry};
+use configurator_resource::machine::HooksSpec;
 use serde_json::json;
 
 use crate::declaration::{DeclarationError, invalid_field};
-use crate::resource::machine::HooksSpec;
 
 /// The start of the node name of every hook.
 const PREFIX: &str = "hook:";

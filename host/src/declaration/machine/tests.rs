@@ -1,9 +1,9 @@
+use configurator_resource::Configurator;
+use configurator_resource::flow::Flow;
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 
 use crate::declaration::FlowSet;
-use crate::resource::Configurator;
-use crate::resource::flow::Flow;
 
 /// Checks the validation result for a machine after applying `change`.
 #[track_caller]

@@ -7,15 +7,15 @@ use configurator_core::handler::View;
 use configurator_core::machine::tree::{
     Flow, Node, NodeKind, NodeRetry, RecoverFrom, WhenUnfinished,
 };
+use configurator_resource::machine::{
+    FlowSpec, NodeRetrySpec, NodeSpec, RecoverFromSpec, ViewSpec, WhenUnfinishedSpec,
+};
 use serde_json::Value;
 
 use super::hooks::with_hooks;
 use super::{SharedFlows, positive_duration};
 use crate::declaration::handler::{handler_ref, parameters};
 use crate::declaration::{DeclarationError, MISSING_FLOW, check_duration, invalid_field};
-use crate::resource::machine::{
-    FlowSpec, NodeRetrySpec, NodeSpec, RecoverFromSpec, ViewSpec, WhenUnfinishedSpec,
-};
 
 /// The maximum nesting depth of trees and flows.
 const MAX_DEPTH: usize = 16;
@@ -186,7 +186,7 @@ impl<'a> Trees<'a> {
         for (index, spec) in specs.iter().enumerate() {
             let path = format!("{path}[{index}]");
             // The API schema does not describe nested nodes.
-            let spec: NodeSpec = crate::resource::parse(spec)
+            let spec: NodeSpec = configurator_resource::parse(spec)
                 .map_err(|error| invalid_field(&path, &error.to_string()))?;
             let node = self.node(&path, &spec, walk)?;
             if nodes.iter().any(|other| other.name == node.name) {

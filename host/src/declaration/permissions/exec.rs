@@ -7,7 +7,6 @@ use super::{Permissions, Scope};
 
 impl Permissions {
     /// Lets the host read the default container of a Pod, for a command or a log that names none. The host also works without it.
-    #[doc(hidden)]
     pub fn grant_default_containers(&mut self, configurator: &Configurator) {
         let (owner, rules) = (configurator.key.to_string(), &configurator.capabilities);
         let has = |patterns: &[String], name: &str| {
@@ -40,7 +39,6 @@ impl Permissions {
 
     /// Grants the permissions for a Configurator's `exec` rules. In `host_namespace`, the host also reads a Pod to check that it is not
     /// its own.
-    #[doc(hidden)]
     pub fn grant_exec(&mut self, configurator: &Configurator, host_namespace: Option<&str>) {
         let owner = configurator.key.to_string();
         for (index, rule) in configurator.capabilities.exec.iter().enumerate() {

@@ -119,10 +119,6 @@ impl Targets {
             .filter_map(Target::cancel)
             .collect()
     }
-
-    pub(super) fn len(&self) -> usize {
-        self.by_name.len()
-    }
 }
 
 #[cfg(test)]

@@ -6,14 +6,14 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use configurator_core::fault::Fault;
 use configurator_core::layers::{Read, Write};
+use configurator_sinks::configstore::{
+    Condition, ConfigStore, ConfigTransaction, Fence, TransactionOutcome, is_host_key,
+};
 use serde_json::json;
 use tokio::sync::Mutex;
 
 use super::change::{Approximation, ChangeAction};
 use super::{Journal, diff};
-use crate::sinks::configstore::{
-    Condition, ConfigStore, ConfigTransaction, Fence, TransactionOutcome, is_host_key,
-};
 
 /// A view of a store with the planned writes applied on top.
 pub(crate) struct ConfigOverlay {

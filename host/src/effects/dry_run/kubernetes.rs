@@ -4,6 +4,8 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use configurator_cluster::faults::{fault_of, is_immutable};
+use configurator_cluster::objects::text;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::desired::hand_edits::HandEdits;
 use configurator_core::desired::marks;
@@ -17,6 +19,8 @@ use configurator_core::request::{
 };
 use configurator_core::result::SinkResponse;
 use configurator_schema::builtin_defaults;
+use configurator_sinks::kubernetes::{KubernetesSink, metadata};
+use configurator_sinks::{Scope, Sink, misrouted};
 use kube::Client;
 use kube::api::ApiResource;
 use serde_json::{Value, json};
@@ -25,11 +29,7 @@ use tokio::sync::Mutex;
 use super::change::{Approximation, ChangeAction};
 use super::diff::diff_objects;
 use super::{Journal, Target, UnsentSink, dry_run_client};
-use crate::cluster::faults::{fault_of, is_immutable};
 use crate::effects::phrases::{FIELD_CONFLICT, NO_DRY_RUN};
-use crate::objects::text;
-use crate::sinks::kubernetes::{KubernetesSink, metadata};
-use crate::sinks::{Scope, Sink, misrouted};
 
 /// The subresources that are known to honor a dry run. Other subresources may ignore it. For example, a proxy would forward the request.
 const SUBRESOURCES: [&str; 2] = ["scale", "status"];

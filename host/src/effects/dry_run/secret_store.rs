@@ -6,11 +6,11 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
+use configurator_sinks::secretstore::{Secret, SecretStore, is_host_secret, version_conflict};
 use tokio::sync::Mutex;
 
 use super::Journal;
 use super::change::{Approximation, ChangeAction};
-use crate::sinks::secretstore::{Secret, SecretStore, is_host_secret, version_conflict};
 
 /// A view of a store with the planned writes applied on top. The changes in the journal omit secret values.
 pub(crate) struct SecretOverlay {
@@ -131,8 +131,9 @@ impl SecretStore for SecretOverlay {
 
 #[cfg(test)]
 mod tests {
+    use configurator_sinks::secretstore::{EmbeddedSecretStore, SealingKey};
+
     use super::*;
-    use crate::sinks::secretstore::{EmbeddedSecretStore, SealingKey};
 
     #[tokio::test]
     async fn a_write_of_a_real_run_does_not_conflict_with_a_preview() {

@@ -7,10 +7,10 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::capability::host_of;
 use configurator_core::fault::Fault;
 use configurator_core::result::SinkResponse;
+use configurator_sinks::{Scope, Sink};
 
 use super::change::{Approximation, ChangeAction};
 use super::{Journal, Target};
-use crate::sinks::{Scope, Sink};
 
 /// A sink that records each request without sending it, because even an HTTP `GET` may have side effects.
 pub(crate) struct UnsentSink(pub(crate) Arc<Journal>);

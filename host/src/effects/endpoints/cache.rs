@@ -4,17 +4,17 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::impersonation::acting_as;
 use configurator_core::endpoint::Endpoint;
 use configurator_core::partition::Partition;
 use configurator_core::request::ObjectRef;
+use configurator_sinks::Scope;
+use configurator_sinks::credentials::Credentials;
 use kube::Client;
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
 
 use super::secrets::LoadedCredentials;
-use crate::cluster::impersonation::acting_as;
-use crate::sinks::Scope;
-use crate::sinks::credentials::Credentials;
 
 /// The longest time for which a changed Secret or a revoked permission goes unnoticed.
 const MAX_AGE: Duration = Duration::from_secs(30);

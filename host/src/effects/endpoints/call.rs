@@ -8,6 +8,8 @@ use configurator_core::endpoint::{EndpointCall, Login};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::{HttpRequest, Operation};
 use configurator_core::result::SinkResponse;
+use configurator_sinks::Scope;
+use configurator_tasks::clock::{Clock as _, SystemClock};
 use futures::FutureExt as _;
 use http::{HeaderName, HeaderValue};
 
@@ -17,8 +19,6 @@ use super::login::{Attempt, Token, unavailable};
 use super::secrets::LoadedCredentials;
 use super::sessions::no_response;
 use super::sigv4::Signed;
-use crate::sinks::Scope;
-use crate::tasks::clock::{Clock as _, SystemClock};
 
 pub(super) struct Call<'a> {
     outer: &'a EndpointSink,

@@ -10,11 +10,9 @@ use configurator_core::result::HttpResponse;
 use flate2::read::MultiGzDecoder;
 use memchr::memmem;
 
-use super::escapes::Escaping;
+use super::escapes::{Escaping, MAX_DEPTH};
 use crate::telemetry::redaction::{REDACTED, base64_encodings};
 
-/// The number of nested escapings that the filter sees through, such as a URL in a JSON string.
-pub(super) const MAX_DEPTH: usize = 2;
 /// The maximum size of a body after decompression, in bytes. It equals that of a plain body.
 const MAX_DECOMPRESSED: usize = 4 << 20;
 

@@ -1,5 +1,8 @@
 //! Decodes escape sequences, and maps positions in the result back to the source.
 
+/// The number of nested escapings that a search sees through, such as a URL in a JSON string.
+pub(super) const MAX_DEPTH: usize = 2;
+
 /// The length of the longest escape sequence after its first character: a surrogate pair in JSON.
 const MAX_SEQUENCE: usize = 11;
 

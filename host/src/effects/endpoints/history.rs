@@ -8,11 +8,11 @@ use configurator_core::capability::host_of;
 use configurator_core::endpoint::Endpoint;
 use configurator_core::partition::Partition;
 use configurator_core::request::ObjectRef;
+use configurator_sinks::Scope;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::echo::{EchoFilter, Spellings};
-use crate::sinks::Scope;
 
 /// The number of credentials that one response is searched for.
 const MAX_PER_RESPONSE: usize = 16;

@@ -14,6 +14,9 @@ use configurator_core::endpoint::login::{AwsKeys, SigV4};
 use configurator_core::endpoint::{Endpoint, Login};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::result::HttpResponse;
+use configurator_sinks::credentials::Credentials;
+use configurator_sinks::{Scope, Sink};
+use configurator_tasks::clock::{Clock as _, SystemClock};
 use http::HeaderValue;
 use http::header::AUTHORIZATION;
 use kube::Client;
@@ -22,9 +25,6 @@ use oauth2::url::form_urlencoded::byte_serialize;
 pub(super) use self::account_token::check_permission;
 use super::echo::Spellings;
 use super::sigv4::Keys;
-use crate::sinks::credentials::Credentials;
-use crate::sinks::{Scope, Sink};
-use crate::tasks::clock::{Clock as _, SystemClock};
 use crate::telemetry::redaction::MIN_LENGTH;
 
 /// The maximum size of a token or key that a server issues, in bytes.

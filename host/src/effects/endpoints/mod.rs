@@ -7,176 +7,28 @@
 //! - A request waits for its endpoint before the checks of its shard and its policies. After a 401, this module repeats it once, with a new
 //!   token.
 
+#[cfg(feature = "http")]
 mod cache;
+#[cfg(feature = "http")]
 mod call;
+#[cfg(feature = "http")]
 mod echo;
 mod escapes;
+#[cfg(feature = "http")]
 mod history;
+#[cfg(feature = "http")]
 mod login;
 pub(crate) mod pacing;
 pub(crate) mod placeholder;
+#[cfg(feature = "http")]
 mod secrets;
+#[cfg(feature = "http")]
 mod sessions;
+#[cfg(feature = "http")]
 mod sigv4;
+#[cfg_attr(not(feature = "http"), path = "absent.rs")]
+mod sink;
 
-use std::sync::Arc;
-use std::time::Duration;
-
-use async_trait::async_trait;
-use configurator_background::work::Background;
-use configurator_core::authorization::AuthorizedOperation;
-use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::request::{ObjectRef, Operation};
-use configurator_core::result::SinkResponse;
-use k8s_openapi::api::core::v1::{Namespace, Secret};
-use kube::{Api, Client};
-
-use self::cache::CredentialCache;
-use self::call::Call;
-use self::echo::EchoFilter;
-use self::history::CredentialHistory;
-use self::sessions::Sessions;
-use crate::cluster::impersonation::acting_as;
-use crate::sinks::{Scope, Sink};
-
-/// The innermost wrapper of the HTTP sink. No other part of the host sees a credential or an unfiltered response.
-pub(crate) struct EndpointSink {
-    sink: Arc<dyn Sink>,
-    client: Client,
-    cache: CredentialCache,
-    sessions: Sessions,
-    history: CredentialHistory,
-    background: Background,
-}
-
-/// Wraps the HTTP sink, unless it needs no credentials. No object can use `host_secret`.
-pub(crate) fn with_credentials(
-    sink: Arc<dyn Sink>,
-    client: Client,
-    host_secret: Option<ObjectRef>,
-    background: Background,
-    max_retry_after: Duration,
-) -> Option<Arc<EndpointSink>> {
-    if !sink.needs_credentials() {
-        return None;
-    }
-    Some(Arc::new(EndpointSink {
-        sink,
-        client: client.clone(),
-        sessions: Sessions::new(max_retry_after),
-        cache: CredentialCache::new(host_secret, client),
-        history: CredentialHistory::default(),
-        background,
-    }))
-}
-
-impl EndpointSink {
-    /// Reads the credentials of an operation's endpoint and logs in, without sending the operation.
-    pub(crate) async fn prepare(
-        &self,
-        operation: &AuthorizedOperation,
-        scope: &Scope,
-    ) -> Result<(), Fault> {
-        match Call::of(self, operation, scope) {
-            Some(call) => call
-                .prepare()
-                .await
-                .map(drop)
-                .map_err(|fault| call.named(fault)),
-            None => Ok(()),
-        }
-    }
-
-    /// Returns the Secret that an endpoint lacks for good, because its namespace is being deleted. Also returns the uid of that Namespace.
-    pub(crate) async fn vanished_secret(
-        &self,
-        operation: &AuthorizedOperation,
-        scope: &Scope,
-        namespace: &str,
-    ) -> Option<(ObjectRef, String)> {
-        let endpoint = &operation.endpoint()?.endpoint;
-        let secrets = Vec::from_iter(
-            endpoint
-                .secrets()
-                .filter(|secret| secret.namespace == namespace),
-        );
-        if secrets.is_empty() || self.cache.get(endpoint, scope).await.is_ok() {
-            return None;
-        }
-        let found = Api::<Namespace>::all(self.client.clone())
-            .get_metadata_opt(namespace)
-            .await
-            .ok()?;
-        let Some(found) = found.map(|found| found.metadata) else {
-            return Some(((*secrets.first()?).clone(), String::new()));
-        };
-        found.deletion_timestamp?;
-        let api = Api::<Secret>::namespaced(
-            acting_as(&self.client, scope.service_account.as_ref()),
-            namespace,
-        );
-        for secret in secrets {
-            if api.get_metadata_opt(&secret.name).await.ok()?.is_none() {
-                return Some((secret.clone(), found.uid.unwrap_or_default()));
-            }
-        }
-        None
-    }
-
-    async fn redact(
-        &self,
-        result: Result<SinkResponse, Fault>,
-        filter: EchoFilter,
-        scope: &Scope,
-    ) -> Result<SinkResponse, Fault> {
-        if filter.is_empty() {
-            return result;
-        }
-        let mut response = result.map_err(|fault| Fault {
-            message: filter.redact_text(&fault.message),
-            ..fault
-        })?;
-        if let Some(http) = response.http_response.take() {
-            let cost = filter.cost_of(&http);
-            let redacting = self
-                .background
-                .run_for(cost, scope.owner, move || filter.redact_response(http));
-            let generic =
-                |message: &str| Fault::new(FaultKind::ResourceGeneric, message.to_owned());
-            let redacted = redacting
-                .await
-                .map_err(|error| generic(&error.to_string()))?;
-            let (http, has_changed) = redacted.map_err(generic)?;
-            if has_changed {
-                scope.exchange.mark_redacted();
-            }
-            response.http_response = Some(http);
-        }
-        Ok(response)
-    }
-}
-
-#[async_trait]
-impl Sink for EndpointSink {
-    async fn execute(
-        &self,
-        operation: &AuthorizedOperation,
-        scope: &Scope,
-    ) -> Result<SinkResponse, Fault> {
-        if let Some(call) = Call::of(self, operation, scope) {
-            return Box::pin(call.run())
-                .await
-                .map_err(|fault| call.named(fault));
-        }
-        let result = self.sink.execute(operation, scope).await;
-        let Operation::Http(request) = operation.operation() else {
-            return result;
-        };
-        let filter = self.history.filter(scope, &request.url, None);
-        self.redact(result, filter, scope).await
-    }
-
-    async fn probe(&self) -> Result<(), Fault> {
-        self.sink.probe().await
-    }
-}
+pub(crate) use self::sink::EndpointSink;
+#[cfg(feature = "http")]
+pub(crate) use self::sink::with_credentials;

@@ -15,10 +15,9 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::parking::Server;
 use configurator_core::request::ObjectRef;
 use configurator_core::result::SinkResponse;
+use configurator_tasks::clock::Clock;
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
-
-use crate::clock::Clock;
 
 /// The longest wait for which a run keeps its slot. For a longer one, the run parks.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(5);

@@ -11,8 +11,7 @@ use configurator_core::request::{Operation, Request};
 use memchr::memmem;
 use serde::Serialize;
 
-use super::echo::MAX_DEPTH;
-use super::escapes::Escaping;
+use super::escapes::{Escaping, MAX_DEPTH};
 use crate::telemetry::redaction::base64_encodings;
 
 /// The placeholder, verbatim and in base64. Another letter case is a server's own text.

@@ -7,9 +7,12 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use configurator_cluster::objects::describe_error;
+use configurator_cluster::reserved_secrets;
 use configurator_core::endpoint::login::{AwsKeys, OAuth2, SigV4};
 use configurator_core::endpoint::{CaSource, Endpoint, Login, SecretFacts};
 use configurator_core::request::ObjectRef;
+use configurator_sinks::credentials::Credentials;
 use http::{HeaderName, HeaderValue};
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Api, Client};
@@ -17,9 +20,6 @@ use kube::{Api, Client};
 use super::echo::Spellings;
 use super::login::{LoginSecrets, Token, check_permission};
 use super::sigv4::Keys;
-use crate::cluster::reserved_secrets;
-use crate::objects::describe_error;
-use crate::sinks::credentials::Credentials;
 use crate::telemetry::redaction::MIN_LENGTH;
 
 const READ_TIMEOUT: Duration = Duration::from_secs(10);

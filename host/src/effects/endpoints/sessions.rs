@@ -10,14 +10,14 @@ use configurator_core::endpoint::Endpoint;
 use configurator_core::fault::Fault;
 use configurator_core::partition::Partition;
 use configurator_core::service_account::ServiceAccount;
+use configurator_sinks::Scope;
+use configurator_tasks::in_background;
 use futures::FutureExt as _;
 use futures::future::{self, BoxFuture, Shared};
 use parking_lot::Mutex;
 use tokio::time::{Instant, timeout};
 
 use super::login::{Issued, LoginSecrets, Token, unavailable};
-use crate::sinks::Scope;
-use crate::tasks::in_background;
 
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(20);
 /// The lifetime of a token whose server states none.

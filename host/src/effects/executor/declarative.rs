@@ -9,10 +9,10 @@ use configurator_core::handler::WatchEvent;
 use configurator_core::plan::PlannedStep;
 use configurator_core::request::OnError;
 use configurator_core::run::{Run, RunMember};
+use configurator_sinks::Scope;
 
 use super::{Executor, SendContext, owner};
 use crate::effects::declarative::DeclarativeJob;
-use crate::sinks::Scope;
 use crate::telemetry::events::Subject;
 
 impl Executor {

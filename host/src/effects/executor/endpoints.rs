@@ -7,6 +7,7 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::plan::{Failure, Plan, PlannedAction, PlannedStep};
 use configurator_core::request::OnError;
 use configurator_core::run::Run;
+use configurator_sinks::response_budget::RunResponses;
 
 use super::declarative::{deleted_owner, may_refuse};
 use super::{Executor, IdempotencyKeys, SendContext, scope};
@@ -14,7 +15,6 @@ use crate::effects::endpoints::EndpointSink;
 use crate::effects::endpoints::pacing::{Admission, PATIENCE, Sender};
 use crate::effects::slow_servers::{BusyServers, Turns};
 use crate::shards::Permit;
-use crate::sinks::response_budget::RunResponses;
 
 impl Executor {
     pub(crate) fn with_endpoints(self, endpoints: Option<Arc<EndpointSink>>) -> Self {

@@ -1,5 +1,6 @@
 //! Executes a plan with the strategy `graph`.
 
+use configurator_cluster::objects::{hash, text};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::observation::Health;
@@ -14,7 +15,6 @@ use serde_json::Value;
 
 use super::{Executor, PlanOutcome, SendContext, StepResult};
 use crate::effects::readiness::ReadyWhen;
-use crate::objects::{hash, text};
 
 /// The readiness conditions for the objects of a plan, one per step.
 #[derive(Default)]
@@ -193,8 +193,7 @@ impl Executor {
                     };
                 }
                 let waited = self.clock.now().since(result.created);
-                let is_recent = waited < configurator_core::graph::health::STATUS_GRACE
-                    || !sending.run.configurator().retry.recovers;
+                let is_recent = waited < configurator_core::graph::health::STATUS_GRACE;
                 let is_status_older =
                     is_recent && awaited.written_status == Some(hash(object.get("status")));
                 let health = step.health(&object, is_status_older);

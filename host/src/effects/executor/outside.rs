@@ -8,10 +8,10 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::plan::PlannedStep;
 use configurator_core::result::SinkResponse;
 use configurator_core::run::{Chain, Run, RunMember};
+use configurator_sinks::Scope;
 
 use super::{Executor, SendContext, owner};
 use crate::effects::idempotency::renewals::Renewals;
-use crate::sinks::Scope;
 use crate::telemetry::events::{HostEvent, Subject};
 use crate::telemetry::redaction::Redactor;
 

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use configurator_core::run::{Run, RunMember};
+use configurator_sinks::warnings::WarningHandler;
 
 use super::Executor;
-use crate::sinks::warnings::WarningHandler;
 use crate::telemetry::events::{HostEvent, Publisher, Subject};
 use crate::telemetry::redaction::Redactor;
 

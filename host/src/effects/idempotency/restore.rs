@@ -4,10 +4,10 @@ use configurator_core::content::ContentDigest;
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
 use configurator_core::restore::Identity;
+use configurator_sinks::configstore::ConfigStore;
 use serde_json::json;
 
 use super::{CAUSE, CauseRecord, Effects, prefix_of};
-use crate::sinks::configstore::ConfigStore;
 
 impl Effects {
     pub(crate) async fn exist(store: &dyn ConfigStore, identity: &Identity) -> Result<bool, Fault> {

@@ -9,14 +9,14 @@ use configurator_core::layers::Write;
 use configurator_core::run::{Run, RunMember};
 use configurator_core::trigger::Trigger;
 use configurator_guest::module::Module;
+use configurator_sinks::cipher::Cipher;
+use configurator_sinks::configstore::Fence;
 use futures::future::try_join_all;
 
 use super::{
     CAUSE, CONCURRENT_READS, CauseRecord, Effects, ObjectMemory, RunEffects, cipher_of, store_fault,
 };
 use crate::records::random_keys::RunKey;
-use crate::sinks::cipher::Cipher;
-use crate::sinks::configstore::Fence;
 
 /// The last segment of the record's key in the config store.
 const RANDOM: &str = "random";

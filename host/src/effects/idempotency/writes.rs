@@ -17,14 +17,14 @@ use configurator_core::result::{HttpResponse, RequestResult};
 use configurator_core::run::{Chain, Run, RunMember};
 use configurator_core::trigger::Trigger;
 use configurator_guest::module::Module;
+use configurator_sinks::cipher::Cipher;
+use configurator_sinks::configstore::Fence;
 use serde::{Deserialize, Serialize};
 
 use self::asked::AskedWrite;
 use super::renewals::{Change, Renewals};
 use super::{Effects, RunEffects, cipher_of, prefix_of, store_fault};
 use crate::effects::executor::IdempotencyKeys;
-use crate::sinks::cipher::Cipher;
-use crate::sinks::configstore::Fence;
 
 /// The end of the store key of a [`WriteRecord`].
 pub(super) const LAST: &str = ".last";

@@ -1,19 +1,19 @@
 //! Reads and writes a state at its declared location: the status, a ConfigMap or the config store.
 
+use configurator_cluster::faults::{fault_of, is_uid_mismatch};
+use configurator_cluster::objects;
+use configurator_cluster::race::Race;
 use configurator_core::companion::companion_namespace;
 use configurator_core::configurator::StateLocation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore::{self, Claim};
+use configurator_sinks::configstore::Fence;
 use kube::api::{Api, ApiResource, DynamicObject, Patch, PatchParams};
 use serde_json::{Map, Value, json};
 
 use super::{LoadedState, SaveOutcome, StateHandle, StateStore};
-use crate::cluster::faults::{fault_of, is_uid_mismatch};
-use crate::cluster::race::Race;
-use crate::objects;
-use crate::sinks::configstore::Fence;
 
 /// The retry limit for a write that conflicts with another write to the object.
 const MAX_CONFLICTS: usize = 10;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use configurator_cluster::objects;
 use configurator_core::configurator::StateLocation;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
@@ -12,7 +13,6 @@ use serde_json::{Value, json};
 use super::memento::{FORMAT_VERSION, check_successor, sealed_fields, split_memento};
 use super::{SaveOutcome, StateHandle, StateStore};
 use crate::machine::state_records::Entry;
-use crate::objects;
 use crate::records::seal::{Evidence, StateKey};
 
 /// A complete state that the host refuses.

@@ -1,5 +1,7 @@
 //! Verifies a restored state under the object's previous uid, and stores it under the current one.
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects;
 use configurator_core::configurator::StateLocation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::machine::state::State;
@@ -7,9 +9,7 @@ use configurator_core::request::ObjectRef;
 use kube::api::DeleteParams;
 
 use super::{Lineage, LoadedState, SaveOutcome, StateStore, config_map_name};
-use crate::cluster::faults::fault_of;
 use crate::machine::state_records::Position;
-use crate::objects;
 
 /// The state that a backup has for an object.
 pub(crate) enum RestoredState {

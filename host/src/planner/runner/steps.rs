@@ -6,13 +6,13 @@ use configurator_core::fault::Fault;
 use configurator_core::plan::{Failure, Plan};
 use configurator_core::run::{Call, Finish, Pause, Run, SetOutcome, SetRequest, Step};
 use configurator_core::time::Timestamp;
+use configurator_sinks::response_budget::{PausedResponses, RunResponses};
 
 use super::{Owner, Runner, StopReason};
 use crate::effects::call_mode::CallMode;
 use crate::effects::executor::{IdempotencyKeys, ReadyConditions, SendContext};
 use crate::run::steps::{Next, Performer, read_members};
 use crate::sets::{SetContext, SetRun};
-use crate::sinks::response_budget::{PausedResponses, RunResponses};
 use crate::telemetry::redaction::{Redactor, Source};
 
 /// A run on dry-run sinks. It ends where a real run would wait or retry.

@@ -4,13 +4,15 @@ use configurator_core::handler::{
     CallLimits, Cause, Context, Outcome, ResourceObject, WatchEvent, WatchedObject,
 };
 use configurator_core::request::{
-    HttpRequest, ObjectRef, Operation, Request, SecretRequest, SecretVerb, SinkName,
+    HttpRequest, KubernetesRequest, KubernetesVerb, ObjectRef, Operation, PatchType,
+    PropagationPolicy, Request, SecretRequest, SecretVerb, SinkName,
 };
 use configurator_core::result::{HttpResponse, ResultEntry};
 use configurator_core::time::Timestamp;
 use serde_json::{Value, json};
 
-use super::super::{DEFAULT_RECORDINGS_SIZE, VERSION};
+use super::super::VERSION;
+use super::super::recorder::DEFAULT_RECORDINGS_SIZE;
 use super::*;
 
 const SECRET: &str = "hunter22-and-more";
@@ -30,6 +32,7 @@ fn in_progress(folder: &std::path::Path) -> RecordingInProgress<Handler> {
         uids: vec!["uid-1".into()],
         calls: Vec::new(),
         end: String::new(),
+        is_masked: true,
     };
     RecordingInProgress::new(Arc::new(recorder), [7; 32], recording)
 }
@@ -101,6 +104,7 @@ fn finish(in_progress: RecordingInProgress<Handler>) -> Recording {
     for call in &ended.recording.calls {
         assert!(!matches!(call.result, Err(CallFault::Host { .. })));
     }
+    ended.seal().unwrap();
     ended.recording
 }
 
@@ -281,10 +285,113 @@ fn a_random_secret_is_regenerated_from_another_seed() {
     let [recorded_call] = recording.calls.as_slice() else {
         panic!("expected exactly one call")
     };
-    assert_eq!(
-        recorded_call.result,
-        recorded_form(Ok(generate_secret(&recorded_call.input)))
+    let mut replayed = [RecordedCall {
+        result: Ok(generate_secret(&recorded_call.input)),
+        ..recorded_call.clone()
+    }];
+    masks::seal(&mut replayed).unwrap();
+    assert_eq!(recording.calls, replayed);
+}
+
+/// Returns a request that writes `{object.body}` to a Kubernetes Secret.
+fn write_secret(input: &HandlerInput) -> HandlerOutput {
+    let ResourceObject::One(watched) = &input.resource_object else {
+        unreachable!()
+    };
+    // The handler computes the values, so that its input has none of them.
+    let form = watched.object.to_value()["form"].as_u64().unwrap();
+    let encoded = "aHVudGVyMjItYW5kLW1vcmU=";
+    let body = [
+        json!({"stringData": {"password": SECRET, "pin": "4711"}}),
+        json!({"data": {"password": encoded, "pin": "NDcxMQ=="}}),
+        json!([{"op": "add", "path": "/data/password", "value": encoded}]),
+        json!([{"op": "add", "path": "/stringData", "value": {"password": SECRET, "pin": "4711"}}]),
+        json!([{"op": "replace", "path": "", "value": {"data": {"password": encoded}}}]),
+    ];
+    let request = KubernetesRequest {
+        group: String::new(),
+        version: "v1".into(),
+        plural: "secrets".into(),
+        kind: "Secret".into(),
+        namespace: "shop".into(),
+        name: "login".into(),
+        verb: KubernetesVerb::Patch,
+        subresource: None,
+        field_selector: None,
+        label_selector: None,
+        body: Some(document(&body[form as usize])),
+        patch_type: PatchType::Merge,
+        precheck_exist: false,
+        force: false,
+        cached: false,
+        live: false,
+        follow: None,
+        metadata_only: false,
+        propagation_policy: PropagationPolicy::Background,
+        precondition: None,
+    };
+    let mut output = HandlerOutput::default();
+    output.requests.resource_requests = vec![Request::new("write", Operation::Kubernetes(request))];
+    output
+}
+
+#[test]
+fn a_computed_value_is_masked_in_every_call_of_the_run_that_writes_it() {
+    fn mention(_: &HandlerInput) -> HandlerOutput {
+        let request = HttpRequest {
+            method: "POST".into(),
+            url: format!("https://api.example/?password={SECRET}"),
+            headers: Vec::new(),
+            body: Some(SECRET.into()),
+        };
+        let mut output = HandlerOutput {
+            data: Some(document(&json!({"password": SECRET}))),
+            pass_through_args: vec![("password".into(), document(&json!(SECRET)))],
+            ..HandlerOutput::default()
+        };
+        output.requests.resource_requests = vec![Request::new("call", Operation::Http(request))];
+        output
+    }
+    for form in 0..5 {
+        let folder = tempfile::TempDir::new().unwrap();
+        let mut in_progress = in_progress(folder.path());
+        let mut next = input(&json!({"form": form}));
+        next.plan = Some(PipelinePlan::default());
+        for handler in [mention, write_secret, pass_through] {
+            call(&mut in_progress, handler, &next, &[]);
+            next.plan = next.plan.clone().map(|plan| plan.edited_by(handler(&next)));
+        }
+        let text = text_of(&finish(in_progress));
+        let body = json!(SECRET.as_bytes()).to_string();
+        for value in [SECRET, &body, "aHVudGVyMjItYW5kLW1vcmU", "4711", "NDcxMQ"] {
+            assert!(!text.contains(value), "form {form} shows {value}: {text}");
+        }
+        assert!(text.contains("https://api.example/?password="), "{text}");
+    }
+}
+
+#[test]
+fn an_unmasked_recording_is_masked_when_it_is_read() {
+    let folder = tempfile::TempDir::new().unwrap();
+    let (mut recording, input) = (
+        in_progress(folder.path()).recording,
+        input(&json!({"form": 0})),
     );
+    recording.calls.push(RecordedCall {
+        handler: "root".into(),
+        module: None,
+        result: Ok(write_secret(&input)),
+        input,
+        results: Vec::new(),
+        has_placeholders: true,
+    });
+    let file = folder.path().join("run.json");
+    std::fs::write(
+        &file,
+        text_of(&recording).replace(r#","isMasked":true"#, ""),
+    )
+    .unwrap();
+    assert!(!text_of(&Recording::read(&file).unwrap()).contains(SECRET));
 }
 
 #[test]

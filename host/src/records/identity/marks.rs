@@ -5,6 +5,7 @@ use std::num::NonZeroU64;
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::objects::hash;
 use configurator_core::configurator::Configurator;
 use configurator_core::fault::Fault;
 use configurator_core::field_manager;
@@ -16,7 +17,6 @@ use parking_lot::Mutex;
 use serde_json::json;
 
 use super::Origins;
-use crate::objects::hash;
 use crate::records::seal::HostKey;
 
 /// The time for which the host writes no mark in a namespace after a refusal.

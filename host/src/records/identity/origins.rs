@@ -12,12 +12,12 @@ use configurator_core::layers::Write;
 use configurator_core::records::Family;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore::Identity;
+use configurator_sinks::configstore::{ConfigStore, Fence};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::records::seal::HostKey;
-use crate::sinks::configstore::{ConfigStore, Fence};
 
 /// The prefix of the keys `origins/{uid of the configurator}/{uid}`. Only restored objects have one.
 pub(crate) const ORIGINS: &str = Family::Origins.prefix();

@@ -6,12 +6,12 @@ use configurator_core::configurator::Configurator;
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
 use configurator_core::restore::{Keeps, RESTORE_LABEL};
+use configurator_resource as resource;
+use configurator_sinks::configstore::ConfigStore;
 use kube::ResourceExt as _;
 
 use super::{Access, PartitionGate};
 use crate::records::identity::ORIGINS;
-use crate::resource;
-use crate::sinks::configstore::ConfigStore;
 
 pub(crate) const HELD_MESSAGE: &str = "the ClusterConfigurator was restored from a backup, and its secrets may not have arrived yet; when the restore is complete, an administrator runs `configurator restore`";
 

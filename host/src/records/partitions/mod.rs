@@ -13,16 +13,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use async_trait::async_trait;
+use configurator_cluster::faults::fault_of;
 use configurator_core::configurator::Configurator;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::partition::{Partition, is_namespace};
+use configurator_sinks::partitions::{Partitions, namespace_uid};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use self::records::{HOME, Records, SOURCE, key_of};
-use crate::cluster::faults::fault_of;
 use crate::records::seal::HostKey;
-use crate::sinks::partitions::{Partitions, namespace_uid};
 
 /// Decides whether a namespace may use its partition.
 pub(crate) struct PartitionGate {

@@ -5,20 +5,19 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects::if_exists;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::Write;
 use configurator_core::partition::succession::{Succession, mark_of};
 use configurator_core::partition::{NAMESPACES, Partition, is_namespace};
 use configurator_core::records::Family;
+use configurator_sinks::configstore::{ConfigStore, Fence, segments_below};
+use configurator_sinks::secretstore::SecretStore;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{Api, ListParams, Patch, PatchParams};
 use kube::{Client, ResourceExt as _};
 use serde_json::json;
-
-use crate::cluster::faults::fault_of;
-use crate::objects::if_exists;
-use crate::sinks::configstore::{ConfigStore, Fence, segments_below};
-use crate::sinks::secretstore::SecretStore;
 
 /// The annotation with the mark of a Namespace.
 pub(crate) const MARK: &str = "configurator.dev/partition";

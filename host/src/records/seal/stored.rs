@@ -5,9 +5,9 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use configurator_core::digest::digest_of;
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
+use configurator_sinks::secretstore::{STATE_KEY, SecretStore};
 
 use super::StateKey;
-use crate::sinks::secretstore::{STATE_KEY, SecretStore};
 
 impl StateKey {
     /// Parses a stored key, and reads the keys that it accepts.

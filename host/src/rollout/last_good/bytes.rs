@@ -19,14 +19,14 @@ use configurator_core::last_good::Usage;
 use configurator_core::layers::Write;
 use configurator_core::records::Family;
 use configurator_guest::bytes::ModuleBytes;
+use configurator_modules::MAX_MODULE_SIZE;
+use configurator_sinks::configstore::{Condition, ConfigStore, Fence};
 use flate2::Compression;
 use flate2::bufread::{GzDecoder, GzEncoder};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::LastGoodStore;
-use crate::modules::MAX_MODULE_SIZE;
-use crate::sinks::configstore::{Condition, ConfigStore, Fence};
 
 const USAGE: &str = "modules/usage";
 /// The size of a part before Base64. etcd returns 1,000 keys in a response of at most 64 MiB.

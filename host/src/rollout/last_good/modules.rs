@@ -8,13 +8,13 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::last_good::counted_size;
 use configurator_guest::bytes::ModuleBytes;
 use configurator_guest::chart::is_chart;
+use configurator_modules::{ExportedModule, ModulePolicies, ModuleSource, SourceError};
+use configurator_sinks::configstore::Fence;
 
 use super::bytes::StoredBytes;
 use super::{Export, KeptModule, LastGoodRevision, LastGoodStore, Record};
 use crate::host_context::HostContext;
-use crate::modules::{ExportedModule, ModulePolicies, ModuleSource, SourceError};
 use crate::rollout::source_code::history::SourceHistory;
-use crate::sinks::configstore::Fence;
 use crate::tenancy::policies::NamespacePolicy;
 
 /// The modules that the store has for one Configurator.

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use configurator_resource::ConfiguratorStatus;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{LastGoodRevision, Record};
-use crate::resource::ConfiguratorStatus;
 use crate::rollout::version::{Inline, revision_of};
 
 /// The parameters of both modules. `None` means that they are unknown.

@@ -16,12 +16,12 @@ use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
 use configurator_guest::bytes::ModuleBytes;
 use configurator_guest::source::Source;
+use configurator_modules::SourceError;
+use configurator_sinks::configstore::{Condition, ConfigStore};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::effects::idempotency::EFFECTS;
-use crate::modules::SourceError;
-use crate::sinks::configstore::{Condition, ConfigStore};
 
 /// The number of texts that stay besides those in use.
 const MAX_UNUSED: usize = 8;
@@ -117,10 +117,11 @@ fn count_kept(sizes: impl Iterator<Item = usize>) -> usize {
 
 #[cfg(test)]
 mod tests {
+    use configurator_modules::source_code::encode;
+    use configurator_resource::LanguageSpec;
+    use configurator_sinks::configstore::EmbeddedConfigStore;
+
     use super::*;
-    use crate::modules::source_code::encode;
-    use crate::resource::LanguageSpec;
-    use crate::sinks::configstore::EmbeddedConfigStore;
 
     fn module(text: &str) -> (ModuleBytes, String) {
         let module = encode(LanguageSpec::Python, text);

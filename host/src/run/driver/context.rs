@@ -4,11 +4,12 @@ use std::sync::Arc;
 
 use configurator_core::run::Run;
 use configurator_guest::runtime::GuestRuntime;
+use configurator_sinks::response_budget::{ResponseBudget, RunResponses};
+use configurator_tasks::clock::SharedClock;
 use kube::Client;
 use kube::api::ApiResource;
 
 use crate::cache::ReadCache;
-use crate::clock::SharedClock;
 use crate::deletion::finalizer::Finalizer;
 use crate::effects::call_mode::CallMode;
 use crate::effects::executor::Executor;
@@ -21,7 +22,6 @@ use crate::rollout::Rollout;
 use crate::run::turn::MachineContext;
 use crate::sets::{SetContext, SetRun, Sets};
 use crate::shards::Permit;
-use crate::sinks::response_budget::{ResponseBudget, RunResponses};
 use crate::telemetry::events::Publisher;
 use crate::telemetry::metrics::{HandlerMetrics, Metrics, Series};
 use crate::telemetry::observer::SharedObserver;

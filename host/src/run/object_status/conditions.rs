@@ -1,9 +1,9 @@
 //! The conditions that the host keeps on a watched object. They follow kstatus, which kubectl, Flux and Helm use to wait for an object.
 
+use configurator_cluster::objects::{items, text};
 use configurator_core::time::Timestamp;
 use serde_json::{Map, Value, json};
 
-use crate::objects::{items, text};
 use crate::run::progress::{MAX_MESSAGE, Progress};
 use crate::telemetry::report::verdicts::conditions::{READY, RECONCILING, STALLED};
 use crate::telemetry::report::verdicts::to_kubernetes_time;

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use configurator_cluster::objects;
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
+use configurator_resource as resource;
 use kube::Client;
 use kube::api::ListParams;
 use kube::core::Status;
-
-use crate::{objects, resource};
 
 /// Returns whether a refusal is a conflict that the host may win. Two existing Configurators would take a field from each other forever.
 pub(super) async fn may_force(refusal: &Status, client: &Client) -> bool {

@@ -1,24 +1,23 @@
 //! Ends the conditions of an owner whose set a person has released, as a host does when it releases the set.
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects;
 use configurator_core::desired::managed_fields;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::field_manager;
 use configurator_core::request::ObjectRef;
+use configurator_resource::Configurator;
 use kube::Client;
 use kube::api::{Api, DynamicObject, PatchParams};
 use serde_json::json;
 
 use super::conditions;
-use crate::cluster::faults::fault_of;
 use crate::deletion::holders::Holder;
-use crate::objects;
-use crate::resource::Configurator;
 
 /// Removes the host's conditions from an owner that outlives its set, because `Ready` speaks for the members.
 ///
 /// # Errors
 /// Fails if the API is unreachable or refuses a request.
-#[doc(hidden)]
 pub async fn end_conditions(
     client: &Client,
     holder: &Holder,

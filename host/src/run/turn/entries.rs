@@ -118,7 +118,7 @@ impl MachineRun {
         };
         let now = self.context.clock.now();
         let origin = self.context.origins.of(&self.member.uid);
-        let (run, step) = Run::enter_leaf_as(&origin, start, &phase, entry, results, now);
+        let (run, step) = Run::enter_leaf(&origin, start, &phase, entry, results, now);
         self.drive(run, step, LeafEnd::Entry);
         Ok(())
     }
@@ -154,7 +154,7 @@ impl MachineRun {
                 let now = self.context.clock.now();
                 let origin = self.context.origins.of(&self.member.uid);
                 let (run, step) =
-                    Run::enter_leaf_as(&origin, start, &phase.name, entry, Vec::new(), now);
+                    Run::enter_leaf(&origin, start, &phase.name, entry, Vec::new(), now);
                 self.drive(run, step, move |outcome| LeafEnd::Check(token, outcome));
             }
         }

@@ -7,11 +7,11 @@ use configurator_core::machine::apply::deadline;
 use configurator_core::machine::command::Verb;
 use configurator_core::machine::event::Event;
 use configurator_core::time::Timestamp;
+use configurator_tasks::clock::sleep_until;
 use futures::StreamExt as _;
 
 use super::upkeep::UPKEEP;
 use super::{LeafEnd, MachineRun, TurnEnd};
-use crate::clock::sleep_until;
 use crate::machine::inbox::InboxEvent;
 
 impl MachineRun {

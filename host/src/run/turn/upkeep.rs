@@ -47,7 +47,7 @@ impl MachineRun {
                 let now = context.clock.now();
                 let origin = self.context.origins.of(&self.member.uid);
                 let (run, step) =
-                    Run::enter_leaf_as(&origin, start, &phase.name, entry, Vec::new(), now);
+                    Run::enter_leaf(&origin, start, &phase.name, entry, Vec::new(), now);
                 self.drive(run, step, LeafEnd::Upkeep);
             }
             None => self.inspect(start),

@@ -4,9 +4,8 @@
 
 use std::collections::BTreeMap;
 
+use configurator_resource::object_set::ObjectSet;
 use kube::core::ObjectMeta;
-
-use crate::resource::object_set::ObjectSet;
 
 const ANNOTATION: &str = "configurator.dev/completed";
 /// The substitute for a digest under a lost state key. It stands for the next entry that the host sees.

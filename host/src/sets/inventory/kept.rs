@@ -13,6 +13,9 @@ use configurator_core::graph::member::{Inventory, Member, MemberKey};
 use configurator_core::graph::members::Members;
 use configurator_core::layers::Write;
 use configurator_core::request::ObjectRef;
+use configurator_resource::object_set::{MemberSpec, ObjectSet, ObjectSetSpec, SetOwner};
+use configurator_resource::segment_of;
+use configurator_sinks::configstore::{Fence, segments_below};
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
@@ -20,13 +23,10 @@ use super::member::{member_spec, read_member};
 use super::pages::PAGE_SIZE;
 use super::word::Word;
 use super::{InventoryStore, StoredInventory};
-use crate::resource::object_set::{MemberSpec, ObjectSet, ObjectSetSpec, SetOwner};
-use crate::resource::segment_of;
 use crate::sets::containers::{PREFIX, record_of};
 use crate::sets::faults::invalid;
 use crate::sets::policy::policy_text;
 use crate::sets::pre_terminate::PreTerminate;
-use crate::sinks::configstore::{Fence, segments_below};
 
 /// The segment below `retained/`. No namespace starts with `_`.
 pub(crate) const SEGMENT: &str = "_kept";

@@ -4,15 +4,15 @@ use std::collections::HashMap;
 
 use configurator_core::fault::Fault;
 use configurator_core::graph::member::{Inventory, Member, MemberKey};
+use configurator_resource::object_set::{ObjectSet, SetOwner};
+use configurator_sinks::configstore::Fence;
 
 use super::member::read_member;
 use super::page::Page;
 use super::prefetch::ListedPage;
 use super::word::Word;
 use super::{BEGUN, InventoryStore, StoredInventory};
-use crate::resource::object_set::{ObjectSet, SetOwner};
 use crate::sets::pre_terminate::PreTerminate;
-use crate::sinks::configstore::Fence;
 
 /// An inventory and its members.
 pub(crate) type LoadedInventory = (StoredInventory, Inventory);

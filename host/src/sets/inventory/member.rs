@@ -2,8 +2,7 @@
 
 use configurator_core::graph::entry::OnDelete;
 use configurator_core::graph::member::{Member, MemberFacts, MemberKey};
-
-use crate::resource::object_set::{MemberSpec, OnDeleteSpec, StoreSpec};
+use configurator_resource::object_set::{MemberSpec, OnDeleteSpec, StoreSpec};
 
 /// Converts a member into its record in an `ObjectSet`.
 pub(super) fn member_spec(key: &MemberKey, member: &Member) -> MemberSpec {

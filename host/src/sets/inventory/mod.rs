@@ -55,6 +55,8 @@ pub(super) mod word;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects::WrittenObject;
 use configurator_core::companion::companion_namespace;
 use configurator_core::configurator::Configurator;
 use configurator_core::desired::marks::{CONFIGURATOR, SetId};
@@ -64,6 +66,11 @@ use configurator_core::graph::member::{Member, MemberKey};
 use configurator_core::records::Family;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore::Identity;
+use configurator_resource::object_set::{
+    MemberSpec, ObjectSet, ObjectSetSpec, ObjectSetStatus, SetConfigurator, SetOwner,
+};
+use configurator_resource::segment_of;
+use configurator_sinks::configstore::{ConfigStore, Fence};
 use kube::Client;
 use kube::api::{Api, Patch, PatchParams};
 use kube::core::{ObjectMeta, Request};
@@ -77,15 +84,8 @@ use self::pages::{PAGE_SIZE, Pages};
 pub(crate) use self::reseal::RefusedInventory;
 pub(crate) use self::restore::{RestoredInventory, origin_of};
 use super::pre_terminate::PreTerminate;
-use crate::cluster::faults::fault_of;
-use crate::objects::WrittenObject;
 use crate::records::identity::Origins;
 use crate::records::seal::HostKey;
-use crate::resource::object_set::{
-    MemberSpec, ObjectSet, ObjectSetSpec, ObjectSetStatus, SetConfigurator, SetOwner,
-};
-use crate::resource::segment_of;
-use crate::sinks::configstore::{ConfigStore, Fence};
 use crate::telemetry::redaction::Redacted;
 
 /// The maximum number of members in an inventory. This fits two sets of the maximum size, because the host prunes old members only after it

@@ -5,22 +5,22 @@
 
 use std::mem::take;
 
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects::{WrittenObject, hash};
+use configurator_cluster::race::Race;
 use configurator_core::desired::marks;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::Write;
 use configurator_core::request::ObjectRef;
+use configurator_resource::object_set::{ObjectSet, ObjectSetSpec};
+use configurator_sinks::configstore::{Condition, Fence};
 use kube::ResourceExt as _;
 use kube::api::{DeleteParams, Patch, PatchParams, PostParams, Preconditions};
 use kube::core::{ObjectMeta, Request};
 use serde_json::json;
 
 use super::{InventoryStore, LoadError};
-use crate::cluster::faults::fault_of;
-use crate::cluster::race::Race;
-use crate::objects::{WrittenObject, hash};
 use crate::records::seal::StateKey;
-use crate::resource::object_set::{ObjectSet, ObjectSetSpec};
-use crate::sinks::configstore::{Condition, Fence};
 
 /// The stored form of a page, without its members.
 #[derive(Debug, Clone)]

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use configurator_core::desired::marks::CONFIGURATOR;
 use configurator_core::request::ObjectRef;
+use configurator_resource::object_set::{ObjectSet, SetOwner};
 use futures::StreamExt as _;
 use kube::api::ApiResource;
 use parking_lot::Mutex;
@@ -15,7 +16,6 @@ use tokio::sync::OnceCell;
 
 use super::InventoryStore;
 use super::loading::Numbers;
-use crate::resource::object_set::{ObjectSet, SetOwner};
 use crate::watching::informers::{self, Budget, CachedObject, Store, Watch};
 use crate::watching::watched::LazyObject;
 

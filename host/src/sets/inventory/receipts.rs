@@ -7,10 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use configurator_core::desired::ownership::OwnedFields;
+use configurator_resource::object_set::ObjectSet;
 use kube::core::ObjectMeta;
 use serde::{Deserialize, Serialize};
-
-use crate::resource::object_set::ObjectSet;
 
 const ANNOTATION: &str = "configurator.dev/receipts";
 /// The room for the annotations of a page. Kubernetes allows 256 KiB, and other tools need some.
@@ -159,9 +158,10 @@ pub(super) fn text_of(page: &ObjectMeta) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::resource::object_set::SetOwner;
+    use configurator_resource::object_set::SetOwner;
     use serde_json::{from_value, json};
+
+    use super::*;
 
     #[test]
     fn only_the_largest_lists_give_way_on_a_full_page() {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use configurator_core::fault::Fault;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore::Identity;
+use configurator_resource::object_set::{ObjectSet, ObjectSetSpec, OnDeleteSpec, StoreSpec};
 use kube::ResourceExt as _;
 use serde_json::json;
 
@@ -13,7 +14,6 @@ use super::page::Page;
 use super::pages::PAGE_SIZE;
 use super::{InventoryStore, MAX_MEMBERS};
 use crate::records::seal::{Evidence, StateKey};
-use crate::resource::object_set::{ObjectSet, ObjectSetSpec, OnDeleteSpec, StoreSpec};
 use crate::sets::pre_terminate::{self, PreTerminate};
 
 /// The refused pages of an inventory, with the content to seal.

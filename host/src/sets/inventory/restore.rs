@@ -1,11 +1,16 @@
 //! Gives a restored inventory the current uids of its owner and its Configurator. The pages keep their names, and the members their marks.
 
+use configurator_cluster::faults::fault_of;
 use configurator_core::companion::companion_namespace;
 use configurator_core::desired::marks::CONFIGURATOR;
 use configurator_core::fault::Fault;
 use configurator_core::layers::Write;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore::Identity;
+use configurator_resource::key_of;
+use configurator_resource::object_set::{
+    MemberSpec, ObjectSet, ObjectSetSpec, SetOwner, StoreSpec,
+};
 use futures::TryStreamExt as _;
 use k8s_openapi::api::batch::v1::Job;
 use kube::ResourceExt as _;
@@ -15,10 +20,7 @@ use super::completions::{Completions, UNKNOWN};
 use super::page::Page;
 use super::receipts::Receipts;
 use super::{InventoryStore, name_for};
-use crate::cluster::faults::fault_of;
 use crate::records::identity::OriginRecord;
-use crate::resource::key_of;
-use crate::resource::object_set::{MemberSpec, ObjectSet, ObjectSetSpec, SetOwner, StoreSpec};
 use crate::sets::jobs::is_job;
 use crate::watching::informers::{self, Watch};
 use crate::watching::watched::LazyObject;

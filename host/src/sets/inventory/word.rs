@@ -3,11 +3,11 @@
 //! The last page has it in an annotation. The host writes that page last, so the other pages are never older.
 
 use configurator_core::desired::last_word;
+use configurator_resource::object_set::ObjectSet;
 use kube::core::ObjectMeta;
 use serde_json::Value;
 
 use crate::records::seal::StateKey;
-use crate::resource::object_set::ObjectSet;
 
 const ANNOTATION: &str = "configurator.dev/owner-digest";
 /// The number of characters that an inventory keeps of a digest.

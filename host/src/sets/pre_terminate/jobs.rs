@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use configurator_cluster::objects::{items, text};
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::desired::replacement::Purpose;
 use configurator_core::document::Document;
@@ -20,7 +21,6 @@ use configurator_core::time::Timestamp;
 use serde_json::{Value, json};
 
 use super::PreTerminator;
-use crate::objects::{items, text};
 use crate::sets::faults::invalid;
 use crate::sets::kinds::ServedKind;
 use crate::sets::live::LiveSet;

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::objects::text;
 use configurator_core::fault::{Fault, Reaction};
 use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::run::{RunMember, SetOutcome};
@@ -12,7 +13,6 @@ use serde_json::Value;
 
 use super::SetRun;
 use super::last_word::{Question, Reply};
-use crate::objects::text;
 use crate::sets::abandonment::{self, Abandonment};
 use crate::sets::context::SetContext;
 use crate::sets::faults::failed;

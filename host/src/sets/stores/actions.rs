@@ -11,13 +11,13 @@ use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::MemberKey;
 use configurator_core::request::{ConfigOperation, ConfigVerb};
+use configurator_sinks::configstore::Companion;
 use serde_json::{Value, json};
 
 use super::{StoreRequests, StoredMark, if_found};
 use crate::sets::actions::{ActionOutcome, Entry, MemberActions, PreparedAction, PreparedStep};
 use crate::sets::snapshot::ReadSource;
 use crate::shards::Permit;
-use crate::sinks::configstore::Companion;
 
 /// A member that the host wrote.
 struct WrittenMember {

@@ -4,13 +4,13 @@
 
 use std::collections::HashMap;
 
+use configurator_cluster::objects::hash;
 use configurator_core::fault::Fault;
+use configurator_sinks::WatchedVersion;
 use parking_lot::Mutex;
 use serde_json::Value;
 
 use super::{StoredMark, Stores};
-use crate::objects::hash;
-use crate::sinks::WatchedVersion;
 
 /// The last reads, by the key of the member's mark.
 #[derive(Default)]

@@ -18,16 +18,16 @@ use configurator_core::graph::member::MemberKey;
 use configurator_core::layers::{self, Write};
 use configurator_core::partition::Partition;
 use configurator_core::request::ConfigVerb;
+use configurator_sinks::WatchedVersion;
+use configurator_sinks::configstore::{Condition, ConfigStore, ConfigTransaction, Fence};
+use configurator_sinks::partitions::Partitions;
+use configurator_sinks::secretstore::{SecretGenerator, SecretStore};
 use serde_json::{Map, Value, json};
 
 pub(crate) use self::moved::moved_mark;
 pub(crate) use self::poll::poll;
 pub(super) use self::requests::StoreRequests;
 use crate::records::seal::HostKey;
-use crate::sinks::WatchedVersion;
-use crate::sinks::configstore::{Condition, ConfigStore, ConfigTransaction, Fence};
-use crate::sinks::partitions::Partitions;
-use crate::sinks::secretstore::{SecretGenerator, SecretStore};
 
 /// The store access that sets need.
 pub(crate) struct Stores {

@@ -3,12 +3,12 @@
 use configurator_core::desired::store_mark::{PREFIX, StoreMark};
 use configurator_core::fault::Fault;
 use configurator_core::partition::Partition;
+use configurator_sinks::configstore::ConfigStore;
+use configurator_sinks::secretstore::SecretStore;
 use serde_json::json;
 
 use super::{config_value, digested_text, text_of};
 use crate::records::seal::StateKey;
-use crate::sinks::configstore::ConfigStore;
-use crate::sinks::secretstore::SecretStore;
 
 /// Returns a mark for its new partition. The digest of the value covers the partition, so a plain copy would count as drift. Returns `None`
 /// if `relative` is not the key of a mark, or the member has really drifted.

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use configurator_core::fault::FaultKind;
 use configurator_core::request::ObjectRef;
+use configurator_tasks::clock::SharedClock;
 use futures::{Stream, StreamExt as _, stream};
 
-use crate::clock::SharedClock;
 use crate::sets::registry::{MemberObservation, PolledMember, Sets};
 
 /// The longest time between two reads of a member that is not ready.

@@ -3,8 +3,11 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
+use configurator_cluster::objects::{hash, if_exists};
+use configurator_cluster::race::Race;
 use configurator_core::companion::companion_namespace;
 use configurator_core::time::Timestamp;
+use configurator_tasks::clock::SharedClock;
 use k8s_openapi::api::events::v1::Event;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use k8s_openapi::jiff;
@@ -13,9 +16,6 @@ use kube::api::{Api, Patch, PatchParams, PostParams};
 use serde_json::json;
 
 use super::{HostEvent, MAX_ACTION, MAX_NOTE, Subject, truncate};
-use crate::clock::SharedClock;
-use crate::cluster::race::Race;
-use crate::objects::{hash, if_exists};
 
 const CONTROLLER: &str = "configurator";
 
@@ -166,10 +166,10 @@ mod tests {
     use configurator_apiserver::{ApiServer, ApiServerOptions};
     use configurator_core::request::ObjectRef;
     use configurator_store::Store;
+    use configurator_tasks::clock::VirtualClock;
     use kube::api::ListParams;
 
     use super::*;
-    use crate::clock::VirtualClock;
 
     #[tokio::test(start_paused = true)]
     async fn two_hosts_lose_no_event_of_the_same_millisecond() {

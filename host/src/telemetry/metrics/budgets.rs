@@ -4,11 +4,10 @@ use std::fmt;
 
 use configurator_background::work::Background;
 use configurator_guest::runtime::GuestRuntime;
+use configurator_sinks::response_budget::ResponseBudget;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric};
 use prometheus_client::metrics::gauge::ConstGauge;
-
-use crate::sinks::response_budget::ResponseBudget;
 
 /// The budgets that runs share.
 pub(super) struct Budgets {

@@ -6,12 +6,12 @@ use configurator_core::machine::action::MachineNotice;
 use configurator_core::machine::command::APPROVED;
 use configurator_core::machine::state::{LeafStatus, NodeState, State};
 use configurator_core::time::Timestamp;
+use configurator_resource::command::CommandVerb;
 
 use super::Series;
 use super::definitions::Metric;
 use super::table::Table;
 use crate::records::part::Part;
-use crate::resource::command::CommandVerb;
 
 impl Series {
     /// Counts a notice. `state` is the state after the event that caused the notice.

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use configurator_core::queue::Counts;
 use configurator_core::request::ObjectRef;
+use configurator_tasks::clock::SharedClock;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use parking_lot::{Mutex, MutexGuard};
 use prometheus_client::collector::Collector;
@@ -18,7 +19,6 @@ use prometheus_client::metrics::counter::Counter;
 use super::definitions::Metric;
 use super::machines::{Positions, add_positions};
 use super::table::{self, Table};
-use crate::clock::SharedClock;
 
 /// The metrics of one Configurator. Clones share them. A scrape sees them only while they are [exported](super::Metrics::export), so a late
 /// update cannot bring back the series of a deleted Configurator.

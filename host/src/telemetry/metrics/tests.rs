@@ -16,7 +16,7 @@ fn sampled_metrics() -> Metrics {
     let guest = GuestRuntime::new(options).unwrap();
     let metrics = Metrics::new(guest, ResponseBudget::new(128 << 20), Background::inline())
         .with_cache_memory(crate::watching::informers::Budget::new(0), 0)
-        .with_configurators(std::sync::Arc::new(crate::clock::SystemClock));
+        .with_configurators(std::sync::Arc::new(configurator_tasks::clock::SystemClock));
     metrics.request_sent(SinkName::Http, None, Duration::ZERO);
     metrics.parked(SinkName::Http, false);
     metrics.problem(HostProblem::LeasesForbidden, false);

@@ -1,10 +1,10 @@
 //! The metrics of a Configurator's webhooks.
 
 use configurator_core::time::Timestamp;
+use configurator_tasks::clock::SharedClock;
 
 use super::Series;
 use super::definitions::Metric;
-use crate::clock::SharedClock;
 
 /// A review in progress. It counts when it is dropped, and as failed unless it got a verdict, because a timeout cancels it.
 pub(crate) struct ReviewTimer {

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use configurator_cluster::objects::text;
 use configurator_core::desired::Content;
 use configurator_core::document::Document;
 use configurator_core::handler::{HandlerInput, HandlerOutput, ResourceObject};
@@ -21,7 +22,6 @@ use super::encodings::latin1;
 use super::matcher::CUT;
 use super::presumption::{ends_like_a_credential, is_credential, is_word, reach_of};
 use super::{MAX_MESSAGE, Reach, Redactor, commands, for_each_text, trimmed};
-use crate::objects::text;
 
 /// The number of notes that a machine keeps. A machine may get a new token in each entry.
 const MAX_NOTES: usize = 256;
@@ -239,7 +239,6 @@ type Found = Vec<(Reach, String)>;
 
 impl Redactor {
     /// Returns a redactor for all secrets that a run has learned.
-    #[doc(hidden)]
     #[must_use]
     pub fn of_run(run: &Run) -> Self {
         let mut redactor = Self::default();

@@ -1,9 +1,7 @@
 //! Tests of the redactor.
 
 use configurator_background::work::Background;
-use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::plan::{PlannedAction, PlannedStep};
-use configurator_core::request::{OnError, Request, SecretRequest, SecretVerb};
+use configurator_core::request::SinkName;
 use configurator_core::result::HttpResponse;
 use configurator_core::time::Timestamp;
 use expect_test::expect;
@@ -11,26 +9,15 @@ use serde_json::json;
 
 use super::*;
 
-fn secret(value: &str) -> RequestResult {
-    RequestResult {
-        request_name: "s".into(),
-        sink: SinkName::Secretstore,
-        is_declarative: false,
-        query_objects: vec![
-            Document::parse(format!(r#"{{"name":"n","version":1,"value":{value}}}"#)).unwrap(),
-        ],
-        created: Timestamp::default(),
-        finished: None,
-        error: None,
-        http_response: None,
-    }
+fn secret(value: &str) -> Document {
+    Document::parse(format!(r#"{{"name":"n","version":1,"value":{value}}}"#)).unwrap()
 }
 
 #[test]
 fn secrets_are_redacted_in_every_encoding() {
     let mut redactor = Redactor::default();
     assert_eq!(redactor.redact("hunter22"), "hunter22");
-    redactor.learn_results(&[secret(
+    redactor.learn(&[secret(
         r#"{"user":"admin","password":"hunter22","lines":["one\ntwo!"],"pin":123456}"#,
     )]);
     assert_eq!(
@@ -41,35 +28,19 @@ fn secrets_are_redacted_in_every_encoding() {
         redactor.redact("Basic YWRtaW46aHVudGVyMjI= aHVudGVyMjI="),
         "Basic YWRtaW46[redacted]= [redacted]="
     );
-    redactor.learn_results(&[secret(r#""<a&b> né""#)]);
+    redactor.learn(&[secret(r#""<a&b> né""#)]);
     assert_eq!(
         redactor.redact(r"Go \u003ca\u0026b\u003e né, Python <a&b> n\u00e9"),
         "Go [redacted], Python [redacted]"
     );
-    redactor.learn_results(&[secret(r#""later1""#)]);
+    redactor.learn(&[secret(r#""later1""#)]);
     assert_eq!(redactor.redact("later1 hunter22"), "[redacted] [redacted]");
 }
 
 #[test]
 fn a_written_secret_is_redacted_even_if_the_response_omits_it() {
-    let request = SecretRequest {
-        name: "s".into(),
-        verb: SecretVerb::Create,
-        value: Some(Document::of(&json!({"password": "hunter22"})).unwrap()),
-        version: None,
-        partition: None,
-    };
-    let plan = Plan {
-        order: None,
-        is_serial: false,
-        steps: vec![PlannedStep {
-            request: Request::new("r", Operation::Secret(request)),
-            on_error: OnError::Fail,
-            action: PlannedAction::Refuse(Fault::new(FaultKind::NotSent, "")),
-        }],
-    };
     let mut redactor = Redactor::default();
-    redactor.learn_written(&plan);
+    redactor.learn_values([&Document::of(&json!({"password": "hunter22"})).unwrap()]);
     assert_eq!(redactor.redact("it is hunter22"), "it is [redacted]");
 }
 
@@ -78,7 +49,7 @@ fn a_redacted_value_keeps_its_structure() {
     let mut redactor = Redactor::default();
     let value = json!({"pin": 123456, "level": 3});
     assert_eq!(redactor.redact_value(value.clone()), value);
-    redactor.learn_results(&[secret(
+    redactor.learn(&[secret(
         r#"{"password":"hunter22","pin":123456,"code":-12345.5,"parts":"1,234567"}"#,
     )]);
     let value = json!({
@@ -421,7 +392,11 @@ fn a_response_hands_out_credentials_at_any_depth_and_in_any_spelling() {
             }),
             sink: SinkName::Http,
             query_objects: Vec::new(),
-            ..secret("null")
+            request_name: "s".into(),
+            is_declarative: false,
+            created: Timestamp::default(),
+            finished: None,
+            error: None,
         };
         let mut redactor = Redactor::default();
         redactor.learn_from(&Source::of_exchange([].into_iter(), &[result]));

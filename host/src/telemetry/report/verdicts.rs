@@ -1,6 +1,7 @@
 //! The conditions of statuses, and the reasons why a Configurator does not run.
 
 use configurator_core::time::Timestamp;
+use configurator_resource::MissingPermission;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 
 use super::reason::Reason;
@@ -10,19 +11,19 @@ pub mod conditions {
     /// The newest generation runs, and its objects are listed.
     pub const READY: &str = "Ready";
     /// The host is working toward running the newest generation.
-    pub const RECONCILING: &str = "Reconciling";
+    pub(crate) const RECONCILING: &str = "Reconciling";
     /// The newest generation cannot run until a user changes the Configurator or the rule that forbids it.
-    pub const STALLED: &str = "Stalled";
+    pub(crate) const STALLED: &str = "Stalled";
     /// The host has fetched and checked the module of this generation, and has read its description.
-    pub const MODULE_LOADED: &str = "ModuleLoaded";
+    pub(crate) const MODULE_LOADED: &str = "ModuleLoaded";
     /// Every object that existed at startup has settled, which means that it no longer delays the host's readiness.
-    pub const BOOTSTRAPPED: &str = "Bootstrapped";
+    pub(crate) const BOOTSTRAPPED: &str = "Bootstrapped";
     /// Something is wrong, but the Configurator keeps running.
-    pub const DEGRADED: &str = "Degraded";
+    pub(crate) const DEGRADED: &str = "Degraded";
     /// The cluster grants the permissions that the Configurator needs.
-    pub const PERMITTED: &str = "Permitted";
+    pub(crate) const PERMITTED: &str = "Permitted";
     /// The handlers' data and the host's own state outlive the host. The status has this condition only while it is false.
-    pub const DURABLE: &str = "Durable";
+    pub(crate) const DURABLE: &str = "Durable";
     /// The read cache works. Present with `spec.cache`, and while cached reads go to the server.
     pub const CACHED: &str = "Cached";
     /// The names of the conditions that every status has.
@@ -48,6 +49,8 @@ pub struct Refusal {
     pub may_change: bool,
     /// True if an external rule forbids the Configurator, so that an earlier generation must stop as well.
     pub is_denial: bool,
+    /// The permission whose absence is the cause.
+    pub missing: Option<Box<MissingPermission>>,
 }
 
 impl Refusal {
@@ -58,6 +61,7 @@ impl Refusal {
             message,
             may_change: false,
             is_denial: false,
+            missing: None,
         }
     }
 

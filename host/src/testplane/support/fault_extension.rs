@@ -1,10 +1,12 @@
 //! The extension `faults`. Its verbs are `inject` and `clear`, and its target is a Configurator.
 
 use async_trait::async_trait;
+use configurator_cluster::faults::classify_error;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::SinkName;
 use configurator_core::result::SinkResponse;
+use configurator_sinks::{Scope, Sink};
 use kube::Client;
 use serde::Deserialize;
 use serde_json::json;
@@ -13,8 +15,6 @@ use super::fault_table::{FaultRequest, FaultTable, Rule};
 use super::faulty_api::CONTROL_PATH;
 use super::request::{body_of, configurator_of, extension_request, to_response};
 use super::{check_namespace, refusal};
-use crate::cluster::faults::classify_error;
-use crate::sinks::{Scope, Sink};
 
 pub(super) struct FaultExtension {
     /// The faults for commands, and for requests to the stores and to HTTP endpoints.

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use configurator_cluster::objects::text;
 use futures::{FutureExt as _, StreamExt as _, stream};
 use http::{HeaderMap, Request, Response, StatusCode, header};
 use http_body_util::combinators::UnsyncBoxBody;
@@ -16,7 +17,6 @@ use tower::BoxError;
 
 use super::fault_table::{Effect, FaultTable, RETRY_AFTER, TIMEOUT};
 use super::request::RequestInfo;
-use crate::objects::text;
 
 /// The path for requests that control faults. Handler requests cannot use this path.
 pub(super) const CONTROL_PATH: &str = "/faults";

@@ -7,11 +7,11 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::SinkName;
 use configurator_core::result::{HttpResponse, SinkResponse};
+use configurator_sinks::{Scope, Sink, Sinks};
 
 use super::counters::Counters;
 use super::fault_table::{Effect, FaultTable, RETRY_AFTER, TIMEOUT};
 use super::request::{EXEC, RequestInfo};
-use crate::sinks::{Scope, Sink, Sinks};
 
 struct FaultySink {
     inner: Arc<dyn Sink>,

@@ -8,6 +8,8 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::Fault;
 use configurator_core::request::ObjectRef;
 use configurator_core::result::SinkResponse;
+use configurator_sinks::{Scope, Sink};
+use configurator_tasks::clock::SharedClock;
 use kube::Client;
 use parking_lot::Mutex;
 use rustix::time::{ClockId, clock_gettime};
@@ -18,8 +20,6 @@ use super::counters::{Counters, RequestClass};
 use super::ready_watch::ReadyWatches;
 use super::request::{body_of, configurator_of, extension_request, to_response};
 use super::{check_namespace, refusal};
-use crate::clock::SharedClock;
-use crate::sinks::{Scope, Sink};
 use crate::telemetry::metrics::Metrics;
 
 /// The `measurements` extension. Clones share their state.

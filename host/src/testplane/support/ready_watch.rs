@@ -4,9 +4,13 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::impersonation::acting_as;
+use configurator_cluster::objects;
 use configurator_core::fault::Fault;
 use configurator_core::graph::observation::Health;
 use configurator_core::request::{ObjectRef, Readiness};
+use configurator_sinks::Scope;
+use configurator_tasks::clock::SharedClock;
 use futures::StreamExt as _;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
 use kube::{Client, ResourceExt as _};
@@ -16,11 +20,7 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::refusal;
-use crate::clock::SharedClock;
-use crate::cluster::impersonation::acting_as;
 use crate::effects::readiness::ReadyWhen;
-use crate::objects;
-use crate::sinks::Scope;
 use crate::watching::informers::Watch;
 use crate::watching::informers::updates::{self, Update, Updates};
 

@@ -1,19 +1,19 @@
 //! Describes requests by the properties that tests use to count and match them.
 
 use configurator_apiserver::ResourcePath;
+use configurator_cluster::identification;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::layers::key_of;
 use configurator_core::request::{ExtensionRequest, ObjectRef, Operation, SinkName};
 use configurator_core::result::SinkResponse;
+use configurator_sinks::{Scope, misrouted};
 use http::{Method, Request, header};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::refusal;
-use crate::cluster::identification;
-use crate::sinks::{Scope, misrouted};
 
 /// The resource of commands. The host counts and disturbs them at their sink, because the API's response only opens a stream.
 pub(super) const EXEC: &str = "pods/exec";

@@ -45,7 +45,6 @@ impl<R> Trigger<R> {
     }
 
     /// Returns the number of requests that the trigger has affected.
-    #[doc(hidden)]
     pub fn hits(&self) -> u32 {
         self.hits
     }

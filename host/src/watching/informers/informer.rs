@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use configurator_core::backoff::doubled;
 use configurator_core::request::ObjectRef;
+use configurator_sinks::kubernetes::with_small_pages;
+use configurator_tasks::{TaskKind, Tasks};
 use futures::StreamExt as _;
 use kube::Client;
 use kube::runtime::watcher::Event;
@@ -17,8 +19,6 @@ use super::connection::{Progress, observed};
 use super::followers::{Feed, Followers, Selection};
 use super::history::{Lack, Mark, Moment};
 use super::{Budget, CachedObject, ObjectEvent, RBAC_DELAY, Registration, Store, WatchError};
-use crate::sinks::kubernetes::with_small_pages;
-use crate::tasks::{TaskKind, Tasks};
 use crate::watching::watched::LazyObject;
 
 /// The number of denials after which an informer retries less often. An account may lack the permission for good, because reads work

@@ -33,7 +33,10 @@ mod watch;
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
 
+use configurator_cluster::objects;
 use configurator_core::service_account::ServiceAccount;
+use configurator_sinks::kubernetes::metadata;
+use configurator_tasks::Tasks;
 use futures::StreamExt as _;
 use kube::api::{Api, ApiResource};
 use kube::core::DynamicResourceScope;
@@ -48,9 +51,6 @@ use self::shared::SharedWatch;
 pub(crate) use self::store::{Budget, CachedObject, Store};
 pub(crate) use self::subscription::Sharing;
 pub(crate) use self::watch::{Events, RESTARTS, Watch, WatchError, WatchEvent, try_map};
-use crate::objects;
-use crate::sinks::kubernetes::metadata;
-use crate::tasks::Tasks;
 use crate::watching::watched::LazyObject;
 
 /// An event of a watch of any kind.

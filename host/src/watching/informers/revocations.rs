@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_cluster::objects;
+use configurator_tasks::in_background;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use k8s_openapi::api::authorization::v1::ResourceAttributes;
@@ -11,8 +13,6 @@ use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 
 use super::namespace_changes::NamespaceChanges;
-use crate::objects;
-use crate::tasks::in_background;
 
 /// The time between a change of roles and the next access review. Changes come in bursts, and reach the server's authorizer late.
 pub(crate) const RBAC_DELAY: Duration = Duration::from_secs(1);

@@ -8,6 +8,7 @@ use std::future::ready;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 
+use configurator_tasks::{TaskKind, Tasks};
 use futures::{StreamExt as _, future, stream};
 use kube::runtime::watcher::Event;
 use parking_lot::Mutex;
@@ -15,7 +16,6 @@ use tokio::sync::mpsc;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::{Events, ObjectEvent, Watch};
-use crate::tasks::{TaskKind, Tasks};
 use crate::watching::watched::LazyObject;
 
 /// The maximum number of events that a subscriber may buffer. The watch disconnects a subscriber that exceeds this limit.

@@ -7,10 +7,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use configurator_core::document::Document;
 use configurator_core::request::ObjectRef;
+use configurator_sinks::kubernetes::metadata;
 use kube::api::ApiResource;
 use parking_lot::Mutex;
 
-use crate::sinks::kubernetes::metadata;
 use crate::watching::watched::LazyObject;
 
 /// The estimated memory for an object's uid, pointers and map entry.

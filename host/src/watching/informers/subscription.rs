@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use configurator_core::backoff::doubled;
 use configurator_schema::labels;
+use configurator_tasks::if_some;
 use futures::{StreamExt as _, stream};
 use kube::Client;
 use kube::runtime::watcher::Event;
@@ -20,7 +21,6 @@ use tokio::time::{Sleep, sleep};
 
 use super::followers::{Feed, Selection};
 use super::{CachedObject, Events, Informer, Informers, Mark, ObjectEvent, Subject, unlisted};
-use crate::tasks::if_some;
 use crate::watching::watched::LazyObject;
 
 /// The first pause before an attempt to switch. An attempt compares all objects, and fails while an event has reached only one side.

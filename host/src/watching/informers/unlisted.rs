@@ -1,5 +1,6 @@
 //! Watches that transfer no listing. kube's watcher always lists first, so their clients hand it an empty list with the version to start at.
 
+use configurator_cluster::objects::text;
 use futures::StreamExt as _;
 use http::{Method, Request, Response};
 use kube::Client;
@@ -10,7 +11,6 @@ use tower::BoxError;
 use super::connection::parameter;
 use super::watch::PAGE_SIZE;
 use super::{Events, Revocations, Subject};
-use crate::objects::text;
 use crate::watching::watched::LazyObject;
 
 /// Returns the changes after a version. Like any watch, it lists the objects once the server has forgotten its version.

@@ -3,6 +3,9 @@
 use std::fmt::Debug;
 use std::sync::{Arc, LazyLock};
 
+use configurator_cluster::faults::watch_status;
+use configurator_cluster::objects;
+use configurator_cluster::{WatchBackoff, streaming_watcher};
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt as _, TryStreamExt as _};
 use k8s_openapi::api::authorization::v1::ResourceAttributes;
@@ -14,9 +17,6 @@ use prometheus_client::metrics::counter::Counter;
 use serde::de::DeserializeOwned;
 
 use super::Revocations;
-use crate::cluster::faults::watch_status;
-use crate::cluster::{WatchBackoff, streaming_watcher};
-use crate::objects;
 
 /// The number of objects per page of a listing that is not streamed.
 pub(super) const PAGE_SIZE: u32 = 500;

@@ -2,9 +2,8 @@
 
 use std::collections::HashSet;
 
+use configurator_cluster::objects::hash;
 use serde_json::Value;
-
-use crate::objects::hash;
 
 /// The fields that identify an item.
 const KEYS: [&str; 3] = ["name", "key", "id"];

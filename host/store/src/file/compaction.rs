@@ -75,7 +75,7 @@ impl Shared {
         };
         if let Some(database) = slot.as_mut() {
             let before = self.length.get();
-            guarded(|| Ok(database.compact()?))?;
+            guarded(|| Ok(database.compact(redb::CompactionMode::Balanced)?))?;
             tracing::info!(
                 before,
                 after = self.length.get(),

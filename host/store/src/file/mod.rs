@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::thread::JoinHandle;
 
 use bytes::Bytes;
-use redb::{Database, ReadableDatabase, TableDefinition};
+use redb::{Database, ReadableDatabase, ReadableTable as _, TableDefinition};
 use tokio::sync::mpsc;
 
 use self::failure::{Failure, guarded};
@@ -323,7 +323,7 @@ fn open_database(
     cache_bytes: usize,
 ) -> Result<(Database, u64), Failure> {
     guarded(|| {
-        let storage = Storage::open(opener, unsynced, length).map_err(redb::Error::Io)?;
+        let storage = Storage::open(opener, unsynced, length).map_err(redb::Error::from)?;
         let database = Database::builder()
             .set_cache_size(cache_bytes)
             .create_with_backend(storage)

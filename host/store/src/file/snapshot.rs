@@ -96,8 +96,8 @@ fn scan(
     visit: &mut Visit<'_>,
 ) -> Result<(), StoreError> {
     let range: (Bound<&[u8]>, Bound<&[u8]>) = (lower_bound(prefix, after), Bound::Unbounded);
-    let mut entries = guarded(|| Ok(table.range::<&[u8]>(range)?))
-        .map_err(|failure| failure.into_store_error(path))?;
+    let mut entries =
+        guarded(|| Ok(table.range(range)?)).map_err(|failure| failure.into_store_error(path))?;
     loop {
         // Guard only the redb call, because a panic in the visitor does not indicate a damaged file.
         let next = guarded(|| Ok(entries.next().transpose()?))

@@ -25,8 +25,7 @@ pub(super) fn open_file(path: &Path) -> io::Result<Box<dyn StorageBackend>> {
     // Unless the store syncs the directory, a power loss can remove a new file, even one with synced contents.
     let folder = path.parent().filter(|path| !path.as_os_str().is_empty());
     fs::File::open(folder.unwrap_or(Path::new(".")))?.sync_all()?;
-    let backend = FileBackend::new(file).map_err(io::Error::other)?;
-    Ok(Box::new(backend))
+    Ok(Box::new(FileBackend::new(file)))
 }
 
 /// Drops the cached pages of the file at `path`, so that later reads return what is on the disk. On systems other than Linux, reads may
@@ -78,7 +77,7 @@ impl UnsyncedRanges {
     }
 
     /// Rewrites and syncs the ranges, so that all readable data is durable.
-    fn rewrite(&self, backend: &dyn StorageBackend) -> io::Result<()> {
+    fn rewrite(&self, backend: &dyn StorageBackend) -> Result<(), BackendError> {
         let mut ranges = self.ranges();
         let end = backend.len()?;
         for (&offset, &length) in ranges.iter() {
@@ -107,7 +106,7 @@ impl Storage {
         opener: &Opener,
         unsynced: &UnsyncedRanges,
         length: &Length,
-    ) -> io::Result<Self> {
+    ) -> Result<Self, BackendError> {
         let backend = opener()?;
         unsynced.rewrite(&*backend)?;
         Ok(Self {
@@ -119,35 +118,35 @@ impl Storage {
 }
 
 impl StorageBackend for Storage {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         let length = self.backend.len()?;
         self.length.set(length);
         Ok(length)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         self.backend.read(offset, out)
     }
 
-    fn set_len(&self, length: u64) -> io::Result<()> {
+    fn set_len(&self, length: u64) -> Result<(), BackendError> {
         self.backend.set_len(length)?;
         self.length.set(length);
         Ok(())
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         let mut ranges = self.unsynced.ranges();
         self.backend.sync_data()?;
         ranges.clear();
         Ok(())
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         self.unsynced.add(offset, data.len());
         self.backend.write(offset, data)
     }
 
-    fn close(&self) -> io::Result<()> {
+    fn close(&self) -> Result<(), BackendError> {
         self.backend.close()
     }
 

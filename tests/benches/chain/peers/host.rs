@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
-use configurator_host::objects;
+use configurator_cluster::objects;
 use configurator_tests::controlplane::ConnectionInfo;
 use configurator_tests::program::Program;
 use configurator_tests::{guests, world};
@@ -120,7 +120,7 @@ async fn delete_configurators(info: &ConnectionInfo) -> Result<()> {
 
 /// Returns the calls per run so far, from the metrics at this address.
 pub async fn calls_per_run(address: SocketAddr) -> Result<f64> {
-    configurator_host::network::ensure_crypto_provider();
+    configurator_network::ensure_crypto_provider();
     let client = reqwest::Client::builder()
         .tls_certs_only([])
         .no_proxy()

@@ -4,7 +4,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
-use configurator_host::objects::text;
+use configurator_cluster::objects::text;
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::program::Running;
 use configurator_tests::webhooks::{self, NAMESPACE, file, free_address, review};

@@ -4,9 +4,10 @@ use std::fs;
 
 use anyhow::{Result, ensure};
 use configurator_apiserver::{ApiServer, ApiServerOptions};
+use configurator_cluster::objects;
 use configurator_core::layers::Write;
-use configurator_host::sinks::configstore::{ConfigStore as _, EmbeddedConfigStore};
-use configurator_host::{objects, resource};
+use configurator_resource as resource;
+use configurator_sinks::configstore::{ConfigStore as _, EmbeddedConfigStore};
 use configurator_store::{Store, StoreOptions};
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::crash_points::CrashPoints;
@@ -58,7 +59,7 @@ impl Cluster {
     }
 
     async fn embedded() -> Result<Self> {
-        let fixture = Fixture::of("18dd30a", &["embedded"])?;
+        let fixture = Fixture::first()?;
         let old = stored_objects(&fixture, "data")?;
         let store = Store::open(&fixture.path("data/cluster.redb"), StoreOptions::default())?;
         let server = ApiServer::open(store, ApiServerOptions::new(jiff::Timestamp::now)).await?;
@@ -71,7 +72,7 @@ impl Cluster {
 
     /// Writes the objects to the API server's etcd, as a restore does, because seals and records depend on their uids.
     async fn real(plane: &ControlPlane, stores: &Stores) -> Result<Self> {
-        let fixture = Fixture::of("18dd30a", &["embedded"])?;
+        let fixture = Fixture::first()?;
         stores.restore(&fixture).await?;
         let old = stored_objects(&fixture, "data")?;
         let mut etcd = plane.info().etcd(&[&plane.info().kubernetes.etcd]).await?;

@@ -1,6 +1,6 @@
 //! The conversion of resources changes only what is old, and adds no permission.
 
-use configurator_host::compat::{upgrade_capabilities, upgrade_manifests};
+use configurator_migrate::{upgrade_capabilities, upgrade_manifests};
 use serde_json::{Value, json};
 
 fn resource(kind: &str, name: &str, spec: &str) -> Value {

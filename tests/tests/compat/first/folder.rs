@@ -4,10 +4,10 @@ use std::convert::Infallible;
 use std::fs;
 
 use anyhow::Result;
+use configurator_cluster::objects::text;
 use configurator_core::document::Document;
-use configurator_host::objects::text;
-use configurator_host::sinks::configstore::{ConfigStore as _, EmbeddedConfigStore};
-use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore as _};
+use configurator_sinks::configstore::{ConfigStore as _, EmbeddedConfigStore};
+use configurator_sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore as _};
 use configurator_store::{Store, StoreOptions};
 use configurator_tests::controlplane::ControlPlane;
 use configurator_tests::program::{Program, SECRET_KEY};
@@ -17,10 +17,6 @@ use super::work::{Values, finish, stored_objects};
 use crate::released::data::stop;
 use crate::released::fixture::{Fixture, checksums};
 use crate::released::servers::Stores;
-
-fn unpack() -> Result<Fixture> {
-    Fixture::of("18dd30a", &["embedded"])
-}
 
 fn migrate(fixture: &Fixture) -> Program {
     fixture
@@ -51,7 +47,7 @@ async fn put(fixture: &Fixture, file: &str, key: &str, value: impl ToString) -> 
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_host_migrates_its_folder_and_keeps_a_copy() -> Result<()> {
-    let fixture = unpack()?;
+    let fixture = Fixture::first()?;
     let (old, before) = (
         stored_objects(&fixture, "data")?,
         values(&fixture, "data").await?,
@@ -67,7 +63,7 @@ async fn a_host_migrates_its_folder_and_keeps_a_copy() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_host_migrates_its_folder_with_etcd_and_vault() -> Result<()> {
     let (fixture, stores) = (
-        unpack()?,
+        Fixture::first()?,
         Stores::new(ControlPlane::shared().await?, "first"),
     );
     stores.restore(&fixture).await?;
@@ -87,7 +83,7 @@ async fn a_host_migrates_its_folder_with_etcd_and_vault() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_migration_that_ends_before_its_rename_starts_again() -> Result<()> {
-    let fixture = unpack()?;
+    let fixture = Fixture::first()?;
     let (old, before) = (
         stored_objects(&fixture, "data")?,
         values(&fixture, "data").await?,
@@ -114,7 +110,7 @@ async fn a_migration_that_ends_before_its_rename_starts_again() -> Result<()> {
 
 #[tokio::test]
 async fn a_failed_write_leaves_the_old_objects() -> Result<()> {
-    let fixture = unpack()?;
+    let fixture = Fixture::first()?;
     // The API refuses this label only after the migration has created the new resources.
     let key = "configurator.dev/flows//release";
     let mut old = stored_objects(&fixture, "data")?;
@@ -128,7 +124,7 @@ async fn a_failed_write_leaves_the_old_objects() -> Result<()> {
 
 #[tokio::test]
 async fn changed_and_outdated_states_get_no_new_seal() -> Result<()> {
-    let fixture = unpack()?;
+    let fixture = Fixture::first()?;
     let old = stored_objects(&fixture, "data")?;
     let key = "example.org/releases/default/status";
     let mut changed = old[key].clone();
@@ -172,12 +168,13 @@ async fn changed_and_outdated_states_get_no_new_seal() -> Result<()> {
 
 #[tokio::test]
 async fn the_next_apply_removes_a_capability_and_keeps_a_suspension() -> Result<()> {
-    let fixture = unpack()?;
+    let fixture = Fixture::first()?;
     let manifests = fixture.read("manifests/chains.yaml")?;
     fs::write(
         fixture.path("fewer.yaml"),
         manifests.replacen("secretstore:", "#", 1),
     )?;
+    super::files::migrate(&fixture, "fewer.yaml")?;
     let host = fixture.host().args("-f fewer.yaml").start()?;
     host.until_printed("objects applied")?;
     stop(host)?;
@@ -192,7 +189,7 @@ async fn the_next_apply_removes_a_capability_and_keeps_a_suspension() -> Result<
 
 #[tokio::test]
 async fn a_secret_with_a_reserved_name_needs_consent() -> Result<()> {
-    let fixture = unpack()?;
+    let fixture = Fixture::first()?;
     secrets(&fixture, "data")
         .await?
         .create("namespaces/shop/db/password", Document::parse("1")?)
@@ -215,7 +212,7 @@ async fn a_secret_with_a_reserved_name_needs_consent() -> Result<()> {
 
 #[tokio::test]
 async fn a_deleted_secret_stays_deleted_and_keeps_counting() -> Result<()> {
-    let fixture = unpack()?;
+    let fixture = Fixture::first()?;
     // The module of the fixture cannot delete a secret.
     put(&fixture, "secrets.redb", "secrets/gone", r#"{"version":3}"#).await?;
     let store = secrets(&fixture, "data").await?;
@@ -229,8 +226,8 @@ async fn a_deleted_secret_stays_deleted_and_keeps_counting() -> Result<()> {
 }
 
 #[test]
-fn recordings_replay_and_do_not_expire() -> Result<()> {
-    let fixture = unpack()?;
+fn recordings_replay_with_a_rebuilt_module_and_do_not_expire() -> Result<()> {
+    let fixture = Fixture::first()?;
     let before = checksums(&fixture.path("recordings"))?;
     let listed = fixture
         .program("recordings")
@@ -240,7 +237,10 @@ fn recordings_replay_and_do_not_expire() -> Result<()> {
         listed.contains("in-status") && listed.contains("visitors"),
         "{listed}"
     );
-    let printed = fixture.program("replay").arg("recordings").succeeds()?;
+    let printed = fixture
+        .program("replay")
+        .args("recordings --module modules/scripted.wasm")
+        .succeeds()?;
     let runs = before.len() - 1;
     assert!(
         printed.contains(&format!("{runs} runs with {runs} calls, 0 different")),

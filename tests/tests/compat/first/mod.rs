@@ -1,10 +1,7 @@
-//! Opens and runs what a user of release 0.0.1 has.
+//! Migrates the data and the files of release 0.0.1.
 
 mod cluster;
 mod conversion;
 mod files;
 mod folder;
-mod interface;
-mod modules;
-mod projects;
 mod work;

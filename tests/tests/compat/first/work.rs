@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result};
-use configurator_host::objects::{self, text};
-use configurator_host::sinks::configstore::ConfigStore;
-use configurator_host::sinks::secretstore::{Secret, SecretStore};
+use configurator_cluster::objects::{self, text};
+use configurator_sinks::configstore::ConfigStore;
+use configurator_sinks::secretstore::{Secret, SecretStore};
 use configurator_store::{Store, StoreOptions};
 use configurator_tests::polling::until;
 use configurator_tests::program::{Running, WAIT_TIMEOUT};

@@ -6,11 +6,11 @@ use std::sync::{Arc, mpsc};
 use anyhow::{Context as _, Result};
 use axum::Router;
 use configurator_apiserver::{ApiServer, ApiServerOptions, ServeOptions};
-use configurator_host::objects;
-use configurator_host::sinks::configstore::{
+use configurator_cluster::objects;
+use configurator_sinks::configstore::{
     ConfigStore as _, EmbeddedConfigStore, KubernetesRecordStore,
 };
-use configurator_host::sinks::secretstore::{KubernetesSecretStore, SecretStore as _};
+use configurator_sinks::secretstore::{KubernetesSecretStore, SecretStore as _};
 use configurator_store::{Store, StoreOptions};
 use configurator_tests::program::WAIT_TIMEOUT;
 use http::HeaderMap;

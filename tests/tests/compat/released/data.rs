@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_host::objects;
-use configurator_host::sinks::configstore::{ConfigStore, EmbeddedConfigStore};
-use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore};
+use configurator_cluster::objects;
+use configurator_sinks::configstore::{ConfigStore, EmbeddedConfigStore};
+use configurator_sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore};
 use configurator_tests::polling::until;
 use configurator_tests::program::{Program, Running, SECRET_KEY, WAIT_TIMEOUT};
 use kube::Client;

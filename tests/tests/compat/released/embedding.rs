@@ -12,7 +12,7 @@ use serde_json::json;
 use super::fixture::Fixture;
 
 /// Runs an example with a file of resources, and returns what it prints.
-pub fn run(name: &str, fixture: &Fixture, resources: &str) -> Result<String> {
+fn run(name: &str, fixture: &Fixture, resources: &str) -> Result<String> {
     let example = target_path(&format!("examples/{name}"));
     // Cargo builds no examples if you select one test program.
     if !example.is_file() {
@@ -31,7 +31,7 @@ pub fn run(name: &str, fixture: &Fixture, resources: &str) -> Result<String> {
 
 #[test]
 fn the_embedded_host_becomes_ready() -> Result<()> {
-    let fixture = Fixture::unpack(&["embedded"])?;
+    let fixture = Fixture::latest(&["embedded"])?;
     let printed = run("released-embed", &fixture, "manifests/set.yaml")?;
     assert_eq!(printed, "the host has configured every object\n");
     Ok(())
@@ -39,7 +39,7 @@ fn the_embedded_host_becomes_ready() -> Result<()> {
 
 #[test]
 fn the_custom_sink_receives_its_request() -> Result<()> {
-    let fixture = Fixture::unpack(&["embedded"])?;
+    let fixture = Fixture::latest(&["embedded"])?;
     let upsert = json!({"extension": "dns", "verb": "upsert", "target": "{name}", "body": [1]});
     let configurator = scripted(
         "dns",

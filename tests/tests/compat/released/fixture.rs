@@ -5,13 +5,16 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use configurator_host::cluster;
+use configurator_cluster as cluster;
 use configurator_tests::guests;
 use configurator_tests::program::Program;
 use flate2::read::GzDecoder;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Client, Config};
 use tempfile::TempDir;
+
+/// The commit of the release whose programs must keep working.
+pub const LATEST: &str = "5d944171";
 
 /// Declares one test for each release, from a function that takes the commit.
 macro_rules! for_each_release {
@@ -47,6 +50,11 @@ macro_rules! for_each_release {
             fn of_1fbe0fd4() -> anyhow::Result<()> {
                 check("1fbe0fd4")
             }
+
+            #[test]
+            fn of_5d944171() -> anyhow::Result<()> {
+                check("5d944171")
+            }
         }
     };
 }
@@ -65,13 +73,18 @@ macro_rules! for_each_recent_release {
             async fn of_1fbe0fd4() -> anyhow::Result<()> {
                 super::$name("1fbe0fd4").await
             }
+
+            #[tokio::test(flavor = "multi_thread")]
+            async fn of_5d944171() -> anyhow::Result<()> {
+                super::$name("5d944171").await
+            }
         }
     };
 }
 pub(super) use for_each_recent_release;
 
 /// Returns the folder with the frozen files of a commit.
-fn frozen(commit: &str) -> PathBuf {
+pub fn frozen(commit: &str) -> PathBuf {
     guests::workspace().join("tests/compat").join(commit)
 }
 
@@ -85,17 +98,21 @@ pub fn unpack_archive(commit: &str, archive: &str, folder: &Path) -> Result<()> 
 pub struct Fixture(TempDir, &'static str);
 
 impl Fixture {
-    /// Removes the scenario whose golden file has a wrong result: a new object ran before the cleanup of its predecessor.
-    pub fn without_wrong_result(self) -> Result<Self> {
-        let name = "checkout/tests/scenarios/a-deletion-is-noticed-although-no-host-was-there";
-        for extension in ["yaml", "golden.yaml"] {
-            std::fs::remove_file(self.path(&format!("{name}.{extension}")))?;
-        }
-        Ok(self)
+    pub fn latest(archives: &[&str]) -> Result<Self> {
+        Self::of(LATEST, archives)
     }
 
-    pub fn unpack(archives: &[&str]) -> Result<Self> {
-        Self::of("68d71fbf", archives)
+    /// Returns the data of 0.0.1, with its module rebuilt for the released contract.
+    pub fn first() -> Result<Self> {
+        let fixture = Self::of("18dd30a", &["embedded"])?;
+        let module = fixture.path("modules/scripted.wasm");
+        // The recordings have a link to this file.
+        fs::remove_file(&module)?;
+        fs::copy(
+            Self::of("68d71fbf", &["embedded"])?.path("modules/scripted.wasm"),
+            module,
+        )?;
+        Ok(fixture)
     }
 
     pub fn of(commit: &'static str, archives: &[&str]) -> Result<Self> {
@@ -162,9 +179,11 @@ pub fn checksums(root: &Path) -> Result<BTreeMap<PathBuf, String>> {
 
 #[test]
 fn the_frozen_files_are_unchanged() -> Result<()> {
-    ["18dd30a", "68d71fbf", "3c31281c", "b3062aa4", "1fbe0fd4"]
-        .into_iter()
-        .try_for_each(check_unchanged)
+    [
+        "18dd30a", "68d71fbf", "3c31281c", "b3062aa4", "1fbe0fd4", LATEST,
+    ]
+    .into_iter()
+    .try_for_each(check_unchanged)
 }
 
 fn check_unchanged(commit: &str) -> Result<()> {

@@ -7,10 +7,10 @@ use configurator_tests::program::Program;
 use regex::Regex;
 use serde_json::Value;
 
-use super::fixture::{Fixture, for_each_release};
+use super::fixture::Fixture;
 
 /// Returns what a script can rely on in a help text: flags, whether they take a value, arguments, defaults, variables and possible values.
-pub fn promises(help: &str) -> Result<BTreeSet<String>> {
+fn promises(help: &str) -> Result<BTreeSet<String>> {
     let entry = Regex::new(r"(?m)^ {2,6}(?:(-\w, )?(--[\w-]+(?: <)?)|[<\[]\S+)(.*)$")?;
     let note = Regex::new(r"\[(default|env|possible values|alias)(?:es)?: ([^\]]*)\]")?;
     let mut promises = BTreeSet::new();
@@ -39,24 +39,21 @@ pub fn promises(help: &str) -> Result<BTreeSet<String>> {
 }
 
 /// Returns the number of values that a command requires.
-pub fn required(help: &str) -> usize {
+fn required(help: &str) -> usize {
     let usage = help.lines().find(|line| line.starts_with("Usage:"));
     usage.unwrap().matches('<').count()
 }
 
-fn every_command_keeps_its_flags(commit: &'static str) -> Result<()> {
-    let text = Fixture::of(commit, &["sources"])?.read("commands.txt")?;
+#[test]
+fn every_command_keeps_its_flags() -> Result<()> {
+    let text = Fixture::latest(&["sources"])?.read("commands.txt")?;
     let mut checked = 0;
     for section in text.split("$ configurator").skip(1) {
         let (command, released) = section.split_once('\n').unwrap();
         let mut words = command.split_whitespace().chain(["-h"]);
         let program = Program::new(words.next().unwrap());
         let current = words.fold(program, Program::arg).succeeds()?;
-        let mut promised = promises(released)?;
-        // Since 0.3.0, a new project starts from the template `set`. Existing projects do not depend on this default.
-        if command.trim() == "new" {
-            promised.remove("--template VALUE, default: chain");
-        }
+        let promised = promises(released)?;
         let lost = &promised - &promises(&current)?;
         assert!(lost.is_empty(), "configurator{command} has lost {lost:?}");
         assert!(required(&current) <= required(released), "{current}");
@@ -65,7 +62,6 @@ fn every_command_keeps_its_flags(commit: &'static str) -> Result<()> {
     assert!(checked > 500, "{checked}");
     Ok(())
 }
-for_each_release!(every_command_keeps_its_flags);
 
 /// Collects the names, types, defaults and possible values below `schema`, which is a part of `root`.
 fn collect_settings(root: &Value, schema: &Value, path: &str, found: &mut BTreeSet<String>) {
@@ -97,17 +93,17 @@ fn collect_settings(root: &Value, schema: &Value, path: &str, found: &mut BTreeS
     }
 }
 
-fn every_setting_keeps_its_type_and_default(commit: &'static str) -> Result<()> {
+#[test]
+fn every_setting_keeps_its_type_and_default() -> Result<()> {
     let settings = |text: String| {
         let schema = serde_json::from_str(&text)?;
         let mut found = BTreeSet::new();
         collect_settings(&schema, &schema, "", &mut found);
         anyhow::Ok(found)
     };
-    let released = settings(Fixture::of(commit, &["sources"])?.read("settings.schema.json")?)?;
+    let released = settings(Fixture::latest(&["sources"])?.read("settings.schema.json")?)?;
     assert!(released.contains(".vault.auth.role_id"), "{released:#?}");
     let lost = &released - &settings(Program::new("schema").arg("Settings").succeeds()?)?;
     assert!(lost.is_empty(), "{lost:#?}");
     Ok(())
 }
-for_each_release!(every_setting_keeps_its_type_and_default);

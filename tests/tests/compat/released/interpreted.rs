@@ -1,7 +1,7 @@
-//! The one-file operators and the chart's release of 0.3.0 and 0.4.0, with today's interpreters.
+//! The one-file operators and the chart's release of the releases since 0.3.0, with today's interpreters.
 
 use anyhow::Result;
-use configurator_host::objects;
+use configurator_cluster::objects;
 use configurator_tests::guests;
 use configurator_tests::polling::until;
 use configurator_tests::program::WAIT_TIMEOUT;
@@ -10,12 +10,12 @@ use serde_json::{Value, json};
 
 use super::cluster_store::{STORES, serve};
 use super::data::{get, stop};
-use super::fixture::{Fixture, for_each_recent_release};
+use super::fixture::{Fixture, for_each_recent_release, frozen};
 
 async fn no_member_is_rewritten_and_a_new_revision_keeps_the_generated_values(
     commit: &'static str,
 ) -> Result<()> {
-    let fixture = Fixture::of(commit, &["sources", "operators"])?;
+    let fixture = Fixture::of(commit, &["project", "operators"])?;
     let client = serve(&fixture).await?;
     let host = fixture.program("run").args(STORES);
     let host = host.args("--modules projects/chart --modules");
@@ -64,8 +64,17 @@ async fn no_member_is_rewritten_and_a_new_revision_keeps_the_generated_values(
 for_each_recent_release!(no_member_is_rewritten_and_a_new_revision_keeps_the_generated_values);
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_stored_revision_runs_and_a_kept_set_returns() -> Result<()> {
-    let fixture = Fixture::of("1fbe0fd4", &["later"])?;
+async fn a_stored_revision_of_1fbe0fd4_runs_and_a_kept_set_returns() -> Result<()> {
+    check_stored_revision_and_kept_set("1fbe0fd4").await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_stored_revision_of_5d944171_runs_and_a_kept_set_returns() -> Result<()> {
+    check_stored_revision_and_kept_set("5d944171").await
+}
+
+async fn check_stored_revision_and_kept_set(commit: &'static str) -> Result<()> {
+    let fixture = Fixture::of(commit, &["later"])?;
     let client = serve(&fixture).await?;
     let written: Value = serde_json::from_str(&fixture.read("written.json")?)?;
     let [login, settings] = objects::items(&written, "/items") else {
@@ -73,7 +82,7 @@ async fn a_stored_revision_runs_and_a_kept_set_returns() -> Result<()> {
     };
     // The folder has no module, and the newest text has an error, so only the stored revisions can run.
     std::fs::create_dir(fixture.path("modules"))?;
-    let kept = guests::workspace().join("tests/compat/1fbe0fd4/additions/kept.yaml");
+    let kept = frozen(commit).join("additions/kept.yaml");
     let host = fixture
         .program("run")
         .args(STORES)

@@ -1,14 +1,15 @@
-//! Opens and runs what a user of a release since 0.1.0 has.
+//! Opens the data of the releases since 0.1.0, and runs the programs of the latest one.
 
 mod cluster_store;
 pub mod data;
-pub mod embedding;
+mod embedding;
 mod files;
 pub mod fixture;
-pub mod interface;
+mod interface;
 mod interpreted;
 mod operators;
 mod projects;
 mod sdks;
 pub mod servers;
+mod sharded;
 mod upgrade;

@@ -1,4 +1,4 @@
-//! The webhooks, endpoints, schedules and straight-line handlers of 0.2.0, with the modules that it built.
+//! A straight-line handler with an endpoint, as the release built it.
 
 use std::fs;
 use std::sync::mpsc;
@@ -11,35 +11,6 @@ use serde_json::json;
 use tokio::net::TcpListener;
 
 use super::fixture::Fixture;
-
-fn unpack() -> Result<Fixture> {
-    Fixture::of("3c31281c", &["embedded", "sources"])
-}
-
-#[test]
-fn scenarios_match_their_golden_files() -> Result<()> {
-    let fixture = unpack()?;
-    let printed = fixture
-        .program("simulate")
-        .args("checkout/tests/scenarios checkout/examples/accounts --modules modules")
-        .succeeds()?;
-    assert!(printed.contains("6 passed, 0 failed"), "{printed}");
-    Ok(())
-}
-
-#[test]
-fn settings_and_manifests_are_valid() -> Result<()> {
-    let fixture = unpack()?;
-    let printed = fixture
-        .program("validate")
-        .args("--config settings/cluster.toml --modules modules")
-        .args("manifests checkout/examples/accounts checkout/tests/modules/webhooks")
-        .succeeds()?;
-    for name in ["cluster.toml", "accounts", "widgets"] {
-        assert!(printed.contains(name), "{printed}");
-    }
-    Ok(())
-}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_straight_line_handler_calls_its_endpoint_with_the_credential() -> Result<()> {
@@ -60,7 +31,7 @@ async fn a_straight_line_handler_calls_its_endpoint_with_the_credential() -> Res
     });
     tokio::spawn(async move { axum::serve(listener, router).await });
 
-    let fixture = unpack()?;
+    let fixture = Fixture::latest(&["embedded", "sources"])?;
     let mut manifests = json!({
         "apiVersion": "v1", "kind": "Secret",
         "metadata": {"name": "users-api", "namespace": "default"},

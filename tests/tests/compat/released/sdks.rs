@@ -1,48 +1,50 @@
 //! The released projects that need the tools of another language.
 
 use anyhow::Result;
+use configurator_tests::guests;
 
-use super::projects::{check, run};
+use super::fixture::Fixture;
+use super::projects::{check, check_unchanged, run_with_new_sdk};
 
 #[test]
 fn go() -> Result<()> {
-    check("68d71fbf", "go", "go test ./...")
+    check("go", "go-set", "go test ./...")
 }
 
+/// The project names componentize-qjs 0.4, which has numbers where later versions have BigInts.
 #[test]
-fn javascript() -> Result<()> {
-    check("68d71fbf", "javascript", crate::NPM_TEST)
-}
-
-/// Building and compiling a Python module takes over a minute, so the full tier does that.
-#[test]
-fn python() -> Result<()> {
-    let printed = run(
-        "68d71fbf",
-        "python-tests",
-        "python",
-        "PYTHONPATH=sdk python3 -m unittest",
-    )?;
-    assert!(printed.contains("Ran 2 tests"), "{printed}");
-    Ok(())
+fn javascript_with_its_own_sdk_and_engine() -> Result<()> {
+    let script = "npm install; mv -T node_modules/componentize-qjs{-0.4,}; npm test";
+    check_unchanged("javascript", "javascript-set", script)
 }
 
 #[test]
 fn c() -> Result<()> {
-    check("68d71fbf", "c", "python3 -m venv .venv; sh sdk/test.sh .")
+    check("c", "c-chain", "python3 -m venv .venv; sh sdk/test.sh .")
 }
 
-/// The full tier also builds these straight-line handlers.
+#[test]
+fn handlers_in_one_file_pass_their_scenarios() -> Result<()> {
+    let fixture = Fixture::latest(&["sources"])?;
+    let simulate = fixture
+        .program("simulate")
+        .args("projects/python-plain projects/javascript-plain --modules");
+    let printed = simulate.arg(guests::folder()?).succeeds()?;
+    assert!(printed.contains("2 passed, 0 failed"), "{printed}");
+    Ok(())
+}
+
+/// Building and compiling these modules takes minutes, so the full tier does that.
 #[test]
 fn operators_pass_their_unit_tests() -> Result<()> {
     for (project, script) in [
-        ("typescript-operator", crate::NPM_TEST),
+        ("typescript-operator", "npm install; npm test"),
         (
             "python-operator",
             "python3 -m venv .venv; PYTHONPATH=sdk .venv/bin/python -m unittest",
         ),
     ] {
-        run("3c31281c", "operator-tests", project, script)?;
+        run_with_new_sdk("operator-tests", project, script)?;
     }
     Ok(())
 }

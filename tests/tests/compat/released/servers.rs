@@ -8,8 +8,8 @@ use anyhow::Result;
 use configurator_core::document::Document;
 use configurator_core::layers::Write;
 use configurator_etcd::EtcdConfigStore;
-use configurator_host::sinks::configstore::{ClaimedStore, ConfigStore as _};
-use configurator_host::sinks::secretstore::SecretStore as _;
+use configurator_sinks::configstore::{ClaimedStore, ConfigStore as _};
+use configurator_sinks::secretstore::SecretStore as _;
 use configurator_tests::controlplane::{ConnectionInfo, ControlPlane};
 use configurator_tests::operator::Operator;
 use configurator_vault::{VaultOptions, VaultSecretStore};
@@ -133,7 +133,7 @@ struct FrozenSecret {
 async fn the_work_in_etcd_and_vault_continues() -> Result<()> {
     let stores = Stores::new(ControlPlane::shared().await?, "work");
     // The first archive provides the module.
-    let fixture = Fixture::unpack(&["embedded"])?;
+    let fixture = Fixture::of("68d71fbf", &["embedded"])?;
     stores.restore(&fixture).await?;
     let host = || fixture.host().envs(stores.variables());
     let stored = async || Stored::read(&stores.config(), &stores.secrets()?).await;

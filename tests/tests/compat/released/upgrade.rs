@@ -1,12 +1,12 @@
-//! The released programs beside today's. `cargo xtask test --full upgrade` builds them.
+//! The program of the latest release beside today's. `cargo xtask test --full upgrade` builds it.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_host::objects;
-use configurator_host::sinks::secretstore::SecretStore as _;
+use configurator_cluster::objects;
+use configurator_sinks::secretstore::SecretStore as _;
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::guests;
 use configurator_tests::polling::until;
@@ -17,15 +17,15 @@ use kube::{Api, Client, ResourceExt as _};
 use serde_json::{Value, json};
 
 use super::data::{get, stop, until_released};
-use super::fixture::{Fixture, for_each_release};
+use super::fixture::{Fixture, LATEST};
 use super::servers::Stores;
 
 /// The released program is unoptimized, so it compiles its module slowly.
 const TIMEOUT: Duration = Duration::from_secs(600);
 const SHARDS: usize = 2;
 
-fn released_program(commit: &str) -> Result<PathBuf> {
-    let program = guests::cache()?.join(format!("released-{commit}/configurator"));
+fn released_program() -> Result<PathBuf> {
+    let program = guests::cache()?.join(format!("released-{LATEST}/configurator"));
     ensure!(
         program.is_file(),
         "the released program is not built: run `cargo xtask test --full upgrade`"
@@ -157,16 +157,15 @@ impl Group {
     }
 }
 
-async fn flows_finish_and_no_member_is_rewritten_in_an_upgrade_and_a_rollback(
-    commit: &'static str,
-) -> Result<()> {
-    let (released, current) = (released_program(commit)?, target_path("configurator"));
+#[tokio::test(flavor = "multi_thread")]
+async fn flows_finish_and_no_member_is_rewritten_in_an_upgrade_and_a_rollback() -> Result<()> {
+    let (released, current) = (released_program()?, target_path("configurator"));
     // A host runs every Configurator of its cluster, so the test cannot share one.
     let plane = ControlPlane::start(&ControlPlaneOptions::default()).await?;
     let group = Group {
         client: plane.info().client().await?,
         stores: Stores::new(plane.info().clone(), "upgrade"),
-        fixture: Fixture::of(commit, &["embedded"])?,
+        fixture: Fixture::latest(&["embedded"])?,
         plane,
     };
     let names = Vec::from_iter((0..20).map(|number| format!("shop-{number:02}")));
@@ -211,13 +210,11 @@ async fn flows_finish_and_no_member_is_rewritten_in_an_upgrade_and_a_rollback(
     );
     Ok(())
 }
-for_each_release!(async flows_finish_and_no_member_is_rewritten_in_an_upgrade_and_a_rollback);
 
-fn the_released_program_reads_a_new_data_folder_and_new_recordings(
-    commit: &'static str,
-) -> Result<()> {
-    let released = released_program(commit)?;
-    let fixture = Fixture::of(commit, &["embedded"])?;
+#[test]
+fn the_released_program_reads_a_new_data_folder_and_new_recordings() -> Result<()> {
+    let released = released_program()?;
+    let fixture = Fixture::latest(&["embedded"])?;
     let arguments = "--until-settled --data-dir new -f manifests";
     fixture
         .host()
@@ -230,34 +227,32 @@ fn the_released_program_reads_a_new_data_folder_and_new_recordings(
         has_reconciled(&printed, "books") && !printed.contains('✗'),
         "{printed}"
     );
-    succeed(command(&released, &fixture, "replay runs"))?;
+    let listed = succeed(command(&released, &fixture, "recordings list runs"))?;
+    assert!(listed.contains("shops"), "{listed}");
     Ok(())
 }
-for_each_release!(the_released_program_reads_a_new_data_folder_and_new_recordings);
 
 #[test]
-fn the_python_project_builds_with_the_new_sdk() -> Result<()> {
-    super::projects::check("68d71fbf", "python", "python3 -m venv .venv")
+fn a_python_project_builds_with_its_own_sdk_and_python() -> Result<()> {
+    let install = r#"ln -s "$TOOLS/released-venv" .venv"#;
+    super::projects::check_unchanged("own-python", "python-set", install)
 }
 
-mod every_later_project_builds_with_the_new_sdk {
+mod every_project_builds_with_the_new_sdk {
     use anyhow::Result;
 
     use crate::released::projects;
 
     fn check(language: &str, script: &str) -> Result<()> {
         let operator = (!matches!(language, "javascript" | "c")).then_some("operator");
+        let set = (language != "c").then_some("set");
         for template in ["chain", "machine", "batch", "graph"]
             .into_iter()
+            .chain(set)
             .chain(operator)
         {
-            projects::check("3c31281c", &format!("{language}-{template}"), script)?;
-        }
-        let first = if language == "c" { "chain" } else { "set" };
-        for template in [first].into_iter().chain(operator) {
-            for commit in ["b3062aa4", "1fbe0fd4"] {
-                projects::check(commit, &format!("{language}-{template}"), script)?;
-            }
+            let project = format!("{language}-{template}");
+            projects::check(&project, &project, script)?;
         }
         Ok(())
     }
@@ -275,12 +270,12 @@ mod every_later_project_builds_with_the_new_sdk {
 
     #[test]
     fn javascript() -> Result<()> {
-        check("javascript", crate::NPM_TEST)
+        check("javascript", "npm install; npm test")
     }
 
     #[test]
     fn typescript() -> Result<()> {
-        check("typescript", crate::NPM_TEST)
+        check("typescript", "npm install; npm test")
     }
 
     #[test]

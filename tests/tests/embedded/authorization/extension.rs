@@ -9,8 +9,8 @@ use configurator_core::document::Document;
 use configurator_core::fault::Fault;
 use configurator_core::request::{ExtensionRequest, Operation};
 use configurator_core::result::SinkResponse;
-use configurator_host::sinks::extensions::Extensions;
-use configurator_host::sinks::{Scope, Sink};
+use configurator_sinks::extensions::Extensions;
+use configurator_sinks::{Scope, Sink};
 
 use super::model::matches;
 use super::rng::Rng;

@@ -9,9 +9,9 @@ use axum::extract::Request;
 use configurator_core::authorization::Caller;
 use configurator_core::capability::{Capabilities, HttpRule};
 use configurator_core::request::{HttpRequest, Operation};
-use configurator_host::network::NameResolver;
-use configurator_host::sinks::Sink;
-use configurator_host::sinks::http::{HttpOptions, HttpSink};
+use configurator_network::NameResolver;
+use configurator_sinks::Sink;
+use configurator_sinks::http::{HttpOptions, HttpSink};
 use tokio::net::TcpListener;
 
 use super::model::matches;

@@ -5,8 +5,8 @@ use configurator_core::fault::Fault;
 use configurator_core::request::{KubernetesVerb, Operation, PatchType};
 use configurator_core::result::SinkResponse;
 use configurator_core::service_account::ServiceAccount;
-use configurator_host::sinks::kubernetes::KubernetesSink;
-use configurator_host::sinks::{Scope, Sink as _};
+use configurator_sinks::kubernetes::KubernetesSink;
+use configurator_sinks::{Scope, Sink as _};
 use serde_json::Value;
 
 use super::generate::{self, Case};

@@ -21,7 +21,7 @@ use configurator_core::fault::Fault;
 use configurator_core::partition::Partition;
 use configurator_core::request::Operation;
 use configurator_core::service_account::ServiceAccount;
-use configurator_host::sinks::Scope;
+use configurator_sinks::Scope;
 
 use self::rng::Rng;
 

@@ -15,12 +15,12 @@ use configurator_core::request::{
     ConfigType, ConfigVerb, Operation, SecretRequest, SecretVerb,
 };
 use configurator_core::result::SinkResponse;
-use configurator_host::sinks::configstore::{
+use configurator_sinks::configstore::{
     Condition, ConfigStore, ConfigTransaction, ConfigstoreSink, Fence, TransactionOutcome,
 };
-use configurator_host::sinks::partitions::Partitions;
-use configurator_host::sinks::secretstore::{RandomSecrets, Secret, SecretStore, SecretstoreSink};
-use configurator_host::sinks::{Scope, Sink};
+use configurator_sinks::partitions::Partitions;
+use configurator_sinks::secretstore::{RandomSecrets, Secret, SecretStore, SecretstoreSink};
+use configurator_sinks::{Scope, Sink};
 
 use super::rng::Rng;
 use super::server::CONTENT;

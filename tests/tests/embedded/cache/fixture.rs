@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use anyhow::{Result, anyhow};
 use bytes::Bytes;
+use configurator_cluster::objects::{self, items, text};
 use configurator_core::plan::Plan;
 use configurator_core::result::RequestResult;
 use configurator_core::run::Run;
 use configurator_host::call_mode::CallMode;
-use configurator_host::clock::VirtualClock;
 use configurator_host::host::HostBuilder;
-use configurator_host::objects::{self, items, text};
 use configurator_host::observer::{RunEnd, RunObserver};
+use configurator_tasks::clock::VirtualClock;
 use configurator_tests::world::{StoreLocation, World, apply};
 use futures::stream::{self, BoxStream, StreamExt as _};
 use http::{Request, Response};

@@ -1,7 +1,7 @@
 //! Dependencies on kinds that the server starts or stops serving.
 
 use anyhow::Result;
-use configurator_host::objects;
+use configurator_cluster::objects;
 use serde_json::{Value, json};
 
 use super::fixture::{Api, Stage, pass, read, spec};

@@ -1,7 +1,7 @@
 //! Loops and fights back off, and the condition names the field and the other party.
 
 use anyhow::Result;
-use configurator_host::objects;
+use configurator_cluster::objects;
 use kube::api::{Patch, PatchParams};
 use serde_json::{Value, json};
 

@@ -9,7 +9,7 @@ use anyhow::Result;
 use configurator_core::capability::Capabilities;
 use configurator_core::request::ObjectRef;
 use configurator_host::preview::{PreviewRequest, Subject};
-use configurator_host::sinks::http::HttpOptions;
+use configurator_sinks::http::HttpOptions;
 use configurator_tests::world::{StoreLocation, World};
 use hyper_util::rt::TokioIo;
 use rustls::pki_types::PrivateKeyDer;
@@ -34,19 +34,19 @@ struct Server {
 
 impl Server {
     async fn start() -> Result<Arc<Self>> {
-        configurator_host::network::ensure_crypto_provider();
+        configurator_network::ensure_crypto_provider();
         let pair = || rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]);
         let (own, users) = (pair()?, [pair()?, pair()?]);
         let mut roots = rustls::RootCertStore::empty();
         roots.add_parsable_certificates(users.iter().map(|user| user.cert.der().clone()));
         let verifier = WebPkiClientVerifier::builder_with_provider(
             Arc::new(roots),
-            configurator_host::network::ring_provider().into(),
+            configurator_network::ring_provider().into(),
         )
         .allow_unauthenticated();
         let key = PrivateKeyDer::Pkcs8(own.signing_key.serialize_der().into());
         let config = rustls::ServerConfig::builder_with_provider(
-            configurator_host::network::ring_provider().into(),
+            configurator_network::ring_provider().into(),
         )
         .with_safe_default_protocol_versions()?
         .with_client_cert_verifier(verifier.build()?)

@@ -1,7 +1,7 @@
 //! A scripted Configurator for ConfigMaps, and helpers that observe it.
 
 use anyhow::{Context as _, Result};
-use configurator_host::resource::ClusterConfigurator;
+use configurator_resource::ClusterConfigurator;
 use configurator_tests::configurator;
 use configurator_tests::world::World;
 use kube::api::{Api, DynamicObject};

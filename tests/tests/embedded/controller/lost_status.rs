@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use configurator_host::call_mode::CallMode;
-use configurator_host::clock::VirtualClock;
+use configurator_tasks::clock::VirtualClock;
 use configurator_tests::world::{StoreLocation, World};
 use http::{Request, Response};
 use kube::Client;

@@ -1,7 +1,7 @@
 //! Handlers that misbehave or exceed a limit.
 
 use anyhow::{Context as _, Result};
-use configurator_host::resource::ClusterConfigurator;
+use configurator_resource::ClusterConfigurator;
 use configurator_tests::world::World;
 use expect_test::{Expect, expect};
 use kube::api::Api;

@@ -1,7 +1,8 @@
 //! Secure random numbers with the secret keys of a host, which scenarios lack.
 
 use anyhow::Result;
-use configurator_host::recording::{DEFAULT_RECORDINGS_SIZE, MatchMode, Recorder, Recording};
+use configurator_host::internal::recording::{DEFAULT_RECORDINGS_SIZE, MatchMode, Recording};
+use configurator_host::recording::Recorder;
 use configurator_tests::guests;
 use configurator_tests::world::{StoreLocation, World, guest, read};
 use serde_json::json;
@@ -51,7 +52,7 @@ async fn numbers(mode: Option<&str>) -> Result<[String; 2]> {
     let module = guest.load_blocking(&bytes, "conformance.wasm")?;
     let mut recorded = String::new();
     for path in Recording::find(folder.path())? {
-        let replayed = Recording::read(&path)?.replay(&guest, &module, MatchMode::Bytes);
+        let replayed = Recording::read(&path)?.replay(&guest, &module, MatchMode::Bytes, &[]);
         assert_eq!(replayed.differences, []);
         recorded += &read(&path)?;
     }

@@ -2,11 +2,11 @@
 
 use anyhow::Result;
 use configurator_host::call_mode::CallMode;
-use configurator_host::clock::VirtualClock;
 use configurator_host::host::HostBuilder;
-use configurator_host::resource::definitions;
 use configurator_host::shards::Sharding;
-use configurator_host::sinks::secretstore::{STATE_KEY, Secret};
+use configurator_resource::definitions;
+use configurator_sinks::secretstore::{STATE_KEY, Secret};
+use configurator_tasks::clock::VirtualClock;
 use configurator_tests::configurator::make_machine;
 use configurator_tests::fake_module_source::FakeModuleSource;
 use configurator_tests::gate::{Gate, GateMode};

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use anyhow::Result;
-use configurator_host::clock::SystemClock;
 use configurator_host::testplane::{FaultMode, TestSupport};
+use configurator_tasks::clock::SystemClock;
 use configurator_tests::gate::{Gate, GateMode};
 use configurator_tests::machine::definition;
 use configurator_tests::world::{StoreLocation, World};

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use configurator_host::machine::pending::CommandLimits;
-use configurator_host::resource::command::{CommandPhase, RequesterStatus};
+use configurator_host::host::CommandLimits;
+use configurator_resource::command::{CommandPhase, RequesterStatus};
 use configurator_tests::machine::definition;
 use configurator_tests::world::{StoreLocation, World};
 use expect_test::expect;

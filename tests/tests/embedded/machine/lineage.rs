@@ -169,7 +169,7 @@ async fn refusal_after_rollback(state_location: Value) -> Result<String> {
 async fn restore_status(servers: &Servers, status: &Value) -> Result<()> {
     let client = &servers.cluster.client;
     let things: Api<DynamicObject> =
-        configurator_host::objects::api(client, "example.org/v1", "Thing", "default").await?;
+        configurator_cluster::objects::api(client, "example.org/v1", "Thing", "default").await?;
     let mut thing = things.get("one").await?;
     thing.data["status"] = status.clone();
     let body = serde_json::to_vec(&thing)?;

@@ -1,7 +1,7 @@
 //! Objects that stop matching a Configurator, and match again while the host is still removing their records.
 
 use anyhow::Result;
-use configurator_host::resource::ClusterConfigurator;
+use configurator_resource::ClusterConfigurator;
 use configurator_tests::configurator::scripted;
 use configurator_tests::machine::definition;
 use configurator_tests::recording_config_store::RecordingConfigStore;

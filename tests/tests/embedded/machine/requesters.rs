@@ -1,7 +1,7 @@
 //! A real API server can verify who creates Commands. The host detects whether that check is enabled.
 
 use anyhow::{Context as _, Result};
-use configurator_host::resource::command::{Command, CommandPhase, RequesterStatus};
+use configurator_resource::command::{Command, CommandPhase, RequesterStatus};
 use configurator_tests::controlplane::ControlPlane;
 use configurator_tests::guests::workspace;
 use configurator_tests::machine::definition;

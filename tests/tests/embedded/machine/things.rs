@@ -2,15 +2,14 @@
 
 use anyhow::Result;
 use configurator_core::layers::Write;
-use configurator_host::resource::ClusterConfigurator;
+use configurator_resource::ClusterConfigurator;
 use configurator_tests::configurator;
 use configurator_tests::gate::{Gate, GateMode};
 use configurator_tests::machine::{Machine, definition};
+pub use configurator_tests::machine::{put, step, steps};
 use configurator_tests::world::{StoreLocation, World};
 use kube::api::{Api, DeleteParams, DynamicObject, Patch, PatchParams, PostParams};
 use serde_json::{Value, json};
-
-pub use configurator_tests::machine::{put, step, steps};
 
 /// A host with the kind Thing.
 pub struct Things {

@@ -4,9 +4,7 @@ use std::collections::BTreeMap;
 
 use configurator_core::fault::Fault;
 use configurator_core::request::{ConfigOperation, ConfigTwoLayers, ConfigVerb};
-use configurator_host::sinks::configstore::{
-    ConfigStore as _, ConfigTransaction, EmbeddedConfigStore,
-};
+use configurator_sinks::configstore::{ConfigStore as _, ConfigTransaction, EmbeddedConfigStore};
 use configurator_store::Store;
 use configurator_store::testing::{Disk, SeededRng};
 

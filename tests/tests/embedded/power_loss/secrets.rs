@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
-use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore as _};
+use configurator_sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore as _};
 use configurator_store::Store;
 use configurator_store::testing::{Disk, SeededRng};
 
@@ -164,7 +164,7 @@ impl Model for Names {
 
 impl Secrets {
     async fn execute(&self, operation: &Operation) -> Result<OperationResult, Fault> {
-        let read = |secret: configurator_host::sinks::secretstore::Secret| {
+        let read = |secret: configurator_sinks::secretstore::Secret| {
             let text = secret.value.as_str().trim_matches('"').trim();
             (secret.version, text.parse().unwrap())
         };

@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::Fault;
 use configurator_core::result::SinkResponse;
-use configurator_host::sinks::{Scope, Sink};
+use configurator_sinks::{Scope, Sink};
 
 use super::*;
 use crate::scenarios::{read, simulator};
@@ -150,7 +150,7 @@ async fn a_later_entry_shows_no_new_password_and_a_recording_has_no_dump() -> Re
     )?;
     assert_eq!(
         first
-            .replay(&guest, &module, MatchMode::Bytes)
+            .replay(&guest, &module, MatchMode::Bytes, &[])
             .differences
             .len(),
         1

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use configurator_host::modules::ModuleDirectory;
 use configurator_host::observer::Notice;
+use configurator_modules::ModuleDirectory;
 use configurator_tests::guests::{digest, scripted, variant};
 use configurator_tests::run_recorder::RunRecorder;
 use configurator_tests::world::{StoreLocation, World};

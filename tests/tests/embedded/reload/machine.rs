@@ -5,11 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
-use configurator_host::modules::{
-    DEFAULT_COPIES_SIZE, ModuleCopies, ModuleDirectory, ModuleSources,
-};
+use configurator_host::internal::recording::{DEFAULT_RECORDINGS_SIZE, Recording, module_path};
 use configurator_host::observer::Notice;
-use configurator_host::recording::{DEFAULT_RECORDINGS_SIZE, Recorder, Recording, module_path};
+use configurator_host::recording::Recorder;
+use configurator_modules::{DEFAULT_COPIES_SIZE, ModuleCopies, ModuleDirectory, ModuleSources};
 use configurator_tests::fake_module_source::FakeModuleSource;
 use configurator_tests::gate::{Gate, GateMode};
 use configurator_tests::guests::{digest, scripted, variant};

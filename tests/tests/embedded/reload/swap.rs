@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use anyhow::Result;
 use async_trait::async_trait;
-use configurator_host::modules::{FetchedModule, ModulePolicies, ModuleSource, SourceError};
 use configurator_host::observer::Notice;
-use configurator_host::resource::ModuleSpec;
+use configurator_modules::{FetchedModule, ModulePolicies, ModuleSource, SourceError};
+use configurator_resource::ModuleSpec;
 use configurator_tests::fake_module_source::FakeModuleSource;
 use configurator_tests::guests::{digest, scripted, variant};
 use configurator_tests::run_recorder::RunRecorder;
@@ -404,16 +404,4 @@ async fn a_module_that_requests_more_than_is_granted_keeps_the_last_good_one() -
         .build();
     let rule = r#"the handler "root" of phase "root" asks for secretstore: {names: ["pod-*"], verbs: [get]}, which spec.capabilities does not allow"#;
     check_refused(Ok(other), "CapabilityMissing", rule).await
-}
-
-#[tokio::test]
-async fn a_handler_may_describe_its_rules_as_in_18dd30a() -> Result<()> {
-    let mut old_handler = handler("root");
-    let requested =
-        json!({"kubernetes": [{"groups": ["batch"], "resources": ["jobs"], "verbs": ["delete"]}]});
-    old_handler["capabilities"] = requested.to_string().into();
-    let other = Guest::new()
-        .describe(json!({"handlers": [old_handler]}))
-        .build();
-    check_refused(Ok(other), "CapabilityMissing", r#"namespaces: ["*"]"#).await
 }

@@ -1,7 +1,7 @@
 //! What a host does with restored Commands, Configurators and namespaces, and when it switches to the restored state key.
 
 use anyhow::Result;
-use configurator_host::resource::object_set::ObjectSet;
+use configurator_resource::object_set::ObjectSet;
 use configurator_tests::configurator;
 use configurator_tests::machine::definition;
 use configurator_tests::world::{StoreLocation, until};
@@ -151,10 +151,8 @@ async fn the_deletion_of_a_held_namespace_ends() -> Result<()> {
         ] {
             world.apply(&object).await?;
         }
-        let api = Api::<configurator_host::resource::Configurator>::namespaced(
-            world.client.clone(),
-            name,
-        );
+        let api =
+            Api::<configurator_resource::Configurator>::namespaced(world.client.clone(), name);
         until("a status", || async {
             Ok(api
                 .get("things")

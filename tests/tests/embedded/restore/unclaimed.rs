@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use configurator_apiserver::{ApiServer, ApiServerOptions};
-use configurator_host::restore::{Options, carry_over};
+use configurator_host::internal::restore::{Options, carry_over};
 use configurator_store::Store;
 use configurator_tests::configurator;
 use configurator_tests::machine::definition;

@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use configurator_apiserver::{ApiServer, ApiServerOptions, ServeOptions};
+use configurator_cluster::objects;
 use configurator_core::document::Document;
-use configurator_host::objects;
-use configurator_host::recording::{Index, IndexEntry};
-use configurator_host::sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore as _};
-use configurator_host::testplane::{API_VERSION, INTEGRATION_TEST, LOAD_TEST};
+use configurator_host::internal::recording::{Index, IndexEntry};
+use configurator_host::internal::testplane::{API_VERSION, INTEGRATION_TEST, LOAD_TEST};
+use configurator_sinks::secretstore::{EmbeddedSecretStore, SealingKey, SecretStore as _};
 use configurator_store::Store;
 use configurator_tests::controlplane::ControlPlane;
 use configurator_tests::program::{Program, Running, SECRET_KEY};

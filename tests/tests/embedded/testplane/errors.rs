@@ -2,9 +2,9 @@
 
 use std::sync::{Arc, Mutex};
 
+use configurator_cluster::objects::text;
 use configurator_core::fault::FaultKind;
-use configurator_host::objects::text;
-use configurator_host::testplane::INTEGRATION_TEST;
+use configurator_host::internal::testplane::INTEGRATION_TEST;
 use expect_test::expect;
 use http::{Request, Response};
 use kube::Client;

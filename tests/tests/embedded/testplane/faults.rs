@@ -2,9 +2,10 @@
 
 use std::sync::{Arc, OnceLock};
 
-use configurator_host::clock::VirtualClock;
-use configurator_host::objects::text;
-use configurator_host::testplane::{FaultMode, INTEGRATION_TEST, TestSupport};
+use configurator_cluster::objects::text;
+use configurator_host::internal::testplane::INTEGRATION_TEST;
+use configurator_host::testplane::{FaultMode, TestSupport};
+use configurator_tasks::clock::VirtualClock;
 use configurator_tests::endpoint;
 use configurator_tests::program::Program;
 use expect_test::{Expect, expect};

@@ -1,6 +1,6 @@
 //! The built-in functions of expectations.
 
-use configurator_host::objects::text;
+use configurator_cluster::objects::text;
 use expect_test::{Expect, expect};
 use serde_json::Value;
 

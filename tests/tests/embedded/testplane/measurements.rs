@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use configurator_host::clock::VirtualClock;
-use configurator_host::testplane::{FaultMode, LOAD_TEST, TestSupport};
+use configurator_host::internal::testplane::LOAD_TEST;
+use configurator_host::testplane::{FaultMode, TestSupport};
+use configurator_tasks::clock::VirtualClock;
 use expect_test::expect;
 use serde_json::{Value, json};
 

@@ -1,7 +1,7 @@
 //! The optional fields of a test.
 
-use configurator_host::objects::text;
-use configurator_host::testplane::API_VERSION;
+use configurator_cluster::objects::text;
+use configurator_host::internal::testplane::API_VERSION;
 use configurator_tests::machine::definition;
 use expect_test::expect;
 use serde_json::json;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use configurator_host::testplane::API_VERSION;
+use configurator_host::internal::testplane::API_VERSION;
 use configurator_tests::guests;
 use configurator_tests::program::{Program, mask_durations};
 use configurator_tests::world::read;

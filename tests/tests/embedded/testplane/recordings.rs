@@ -3,8 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use configurator_host::recording::{DEFAULT_RECORDINGS_SIZE, Index, Recorder};
-use configurator_host::testplane::INTEGRATION_TEST;
+use configurator_host::internal::recording::{DEFAULT_RECORDINGS_SIZE, Index};
+use configurator_host::internal::testplane::INTEGRATION_TEST;
+use configurator_host::recording::Recorder;
 use configurator_tests::guests;
 use expect_test::expect;
 

@@ -5,15 +5,15 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use configurator_cluster::objects::{self, text};
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::Operation;
 use configurator_core::result::{HttpResponse, SinkResponse};
 use configurator_host::host::HostBuilder;
-use configurator_host::objects::{self, text};
-use configurator_host::sinks::{Scope, Sink};
-use configurator_host::testplane::{API_VERSION, INTEGRATION_TEST, LOAD_TEST, TestKind};
+use configurator_host::internal::testplane::{API_VERSION, INTEGRATION_TEST, LOAD_TEST, TestKind};
 use configurator_host::workloads;
+use configurator_sinks::{Scope, Sink};
 use configurator_tests::machine::Machine;
 use configurator_tests::workloads::VirtualServers;
 use configurator_tests::world::World;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use configurator_cluster::objects::text;
 use configurator_core::fault::FaultKind;
-use configurator_host::objects::text;
 use expect_test::expect;
 use serde_json::Value;
 

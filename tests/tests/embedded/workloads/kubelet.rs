@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use configurator_host::objects::text;
+use configurator_cluster::objects::text;
 use configurator_tests::workloads;
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::Result;
-use configurator_host::objects::text;
+use configurator_cluster::objects::text;
 use futures::StreamExt as _;
 use kube::core::{DynamicObject, GroupVersion};
 use kube::runtime::watcher::{Config, Event};

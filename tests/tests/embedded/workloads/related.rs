@@ -2,7 +2,7 @@
 //! behavior.
 
 use anyhow::Result;
-use configurator_host::objects::text;
+use configurator_cluster::objects::text;
 use configurator_tests::configurator::scripted;
 use configurator_tests::world::World;
 use expect_test::{Expect, expect};

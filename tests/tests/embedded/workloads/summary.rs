@@ -1,6 +1,6 @@
 //! Summarizes an object in one line, without the names, addresses and times that differ between clusters.
 
-use configurator_host::objects::text;
+use configurator_cluster::objects::text;
 use serde_json::Value;
 
 pub const TEMPLATE_IMAGE: &str = "/spec/template/spec/containers/0/image";

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use configurator_host::resource::definitions;
+use configurator_resource::definitions;
 use serde_json::Value;
 
 use crate::reference::check_generated;

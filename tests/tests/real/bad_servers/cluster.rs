@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use async_trait::async_trait;
+use configurator_cluster as cluster;
+use configurator_cluster::objects;
 use configurator_core::time::Timestamp;
-use configurator_host::clock::{Clock, SystemClock};
 use configurator_host::host::HostBuilder;
-use configurator_host::resource::{ClusterConfigurator, definitions};
-use configurator_host::{cluster, objects};
+use configurator_resource::{ClusterConfigurator, definitions};
+use configurator_tasks::clock::{Clock, SystemClock};
 use configurator_tests::controlplane::{ConnectionInfo, ControlPlane, ControlPlaneOptions};
 use configurator_tests::polling::until;
 use configurator_tests::world::{SCENE, Servers, WAIT_TIMEOUT, World};

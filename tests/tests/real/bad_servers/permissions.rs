@@ -4,7 +4,7 @@ use std::convert::Infallible;
 
 use anyhow::Result;
 use bytes::Bytes;
-use configurator_host::resource::{ClusterConfigurator, FailureStatus};
+use configurator_resource::{ClusterConfigurator, FailureStatus};
 use configurator_tests::configurator::{configurator, scripted};
 use configurator_tests::controlplane::ControlPlaneOptions;
 use configurator_tests::polling::until;

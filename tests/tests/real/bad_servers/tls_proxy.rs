@@ -68,7 +68,7 @@ impl Authority {
         params.not_before = rcgen::date_time_ymd(2000, 1, 1);
         params.not_after = rcgen::date_time_ymd(until_year, 12, 31);
         let certificate = params.signed_by(&key, &self.issuer)?;
-        let provider = Arc::new(configurator_host::network::ring_provider());
+        let provider = Arc::new(configurator_network::ring_provider());
         let config = ServerConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()?
             .with_no_client_auth()
@@ -93,7 +93,7 @@ impl TlsProxy {
         let backend = backend(info)?;
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from_pem_file(&info.ca)?)?;
-        let provider = Arc::new(configurator_host::network::ring_provider());
+        let provider = Arc::new(configurator_network::ring_provider());
         let client = ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()?
             .with_root_certificates(roots)

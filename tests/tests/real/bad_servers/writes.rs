@@ -1,8 +1,8 @@
 //! Writes that a real server refuses with unusual errors.
 
 use anyhow::Result;
-use configurator_host::cluster::faults::is_uid_mismatch;
-use configurator_host::resource::ClusterConfigurator;
+use configurator_cluster::faults::is_uid_mismatch;
+use configurator_resource::ClusterConfigurator;
 use configurator_tests::configurator::scripted;
 use configurator_tests::world::{StoreLocation, World};
 use expect_test::{Expect, expect};
@@ -69,7 +69,7 @@ async fn fields_of_the_wrong_type_fail_permanently_and_park_no_runs() -> Result<
 /// Returns the server's response to each kind of write whose uid precondition does not match the object.
 async fn writes_with_wrong_uid(client: &Client) -> Result<String> {
     let pods: Api<DynamicObject> =
-        configurator_host::objects::api(client, "v1", "Pod", "default").await?;
+        configurator_cluster::objects::api(client, "v1", "Pod", "default").await?;
     let apply = PatchParams::apply("test").force();
     let uid = "00000000-0000-0000-0000-000000000000";
     let mut merge = json!({"metadata": {"uid": uid, "labels": {"a": "b"}}});

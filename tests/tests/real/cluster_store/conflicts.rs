@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use anyhow::Result;
 use configurator_core::layers::Write;
-use configurator_host::sinks::configstore::ConfigStore as _;
+use configurator_sinks::configstore::ConfigStore as _;
 use http::{Method, Request, Response};
 use kube::Client;
 use kube::client::Body;

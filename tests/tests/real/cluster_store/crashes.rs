@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use configurator_core::layers::Write;
-use configurator_host::sinks::configstore::{Condition, ConfigStore as _, EmbeddedConfigStore};
+use configurator_sinks::configstore::{Condition, ConfigStore as _, EmbeddedConfigStore};
 
 use super::wire::{Wire, put};
 use crate::sink_conformance::fixture::{Stores, on_all_stores};

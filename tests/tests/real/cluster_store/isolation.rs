@@ -1,11 +1,11 @@
 //! No Configurator reaches the Secrets of the store, whatever its account may do.
 
 use anyhow::Result;
+use configurator_cluster::reserved_secrets;
 use configurator_core::document::Document;
-use configurator_host::cluster::reserved_secrets;
-use configurator_host::resource;
-use configurator_host::sinks::configstore::ConfigStore as _;
-use configurator_host::sinks::secretstore::{STATE_KEY, SecretStore as _};
+use configurator_resource as resource;
+use configurator_sinks::configstore::ConfigStore as _;
+use configurator_sinks::secretstore::{STATE_KEY, SecretStore as _};
 use configurator_tests::configurator::scripted;
 use configurator_tests::world::{StoreLocation, World};
 use k8s_openapi::api::core::v1::Secret;

@@ -3,7 +3,7 @@
 use anyhow::Result;
 use configurator_core::document::Document;
 use configurator_core::fault::FaultKind;
-use configurator_host::sinks::secretstore::{STATE_KEY, SecretStore as _};
+use configurator_sinks::secretstore::{STATE_KEY, SecretStore as _};
 use kube::api::DeleteParams;
 
 use super::wire::Wire;

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::Result;
-use configurator_host::resource::object_set::ObjectSet;
-use configurator_host::sinks::configstore::ConfigStore as _;
+use configurator_resource::object_set::ObjectSet;
+use configurator_sinks::configstore::ConfigStore as _;
 use configurator_tests::world::{World, apply};
 use expect_test::expect;
 use k8s_openapi::api::core::v1::ConfigMap;

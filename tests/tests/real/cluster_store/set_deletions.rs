@@ -68,7 +68,8 @@ async fn the_choice_to_orphan_outlasts_a_restart_during_the_cleanup() -> Result<
     world.stop().await?;
     let client = &operator.site.wire.direct;
     let version = "configurator.dev/v1alpha1";
-    let all = configurator_host::objects::api(client, version, "ClusterConfigurator", "").await?;
+    let all =
+        configurator_cluster::objects::api(client, version, "ClusterConfigurator", "").await?;
     let done = json!({"spec": {"parameters": {"gone": {"againAfterMs": null}}}});
     all.patch("things", &PatchParams::default(), &Patch::Merge(done))
         .await?;

@@ -5,10 +5,8 @@ use std::sync::Arc;
 use anyhow::Result;
 use configurator_core::layers::Write;
 use configurator_core::request::{ConfigVerb, ObjectRef};
-use configurator_host::ledger::Ledger;
-use configurator_host::sinks::configstore::{
-    ConfigStore, CurrentFence, Fence, KubernetesRecordStore,
-};
+use configurator_host::internal::ledger::Ledger;
+use configurator_sinks::configstore::{ConfigStore, CurrentFence, Fence, KubernetesRecordStore};
 
 use super::wire::{Wire, put};
 use crate::sink_conformance::fixture::{Stores, basic, on_all_stores, transaction};

@@ -6,7 +6,7 @@ use anyhow::Result;
 use axum::Router;
 use axum::extract::State;
 use axum::http::{HeaderMap, Method, StatusCode};
-use configurator_host::recording::Recording;
+use configurator_host::internal::recording::Recording;
 use configurator_tests::controlplane::ControlPlaneOptions;
 use configurator_tests::guests;
 use configurator_tests::program::Program;

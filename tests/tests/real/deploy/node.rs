@@ -11,7 +11,7 @@ use std::pin::pin;
 use std::process::Command;
 
 use anyhow::Result;
-use configurator_host::objects::if_exists;
+use configurator_cluster::objects::if_exists;
 use configurator_tests::guests;
 use configurator_tests::program::{Running, target_path};
 use futures::TryStreamExt as _;

@@ -1,4 +1,4 @@
-//! Today's program under the roles that earlier releases printed, with the Configurators that they were printed for.
+//! Today's program under the roles that the latest release printed, with the Configurators that they were printed for.
 
 use std::fs::File;
 
@@ -14,17 +14,8 @@ use super::least_privilege::Account;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_set_a_flow_a_one_file_operator_and_a_chart_need_no_other_rule() -> Result<()> {
-    check_operators("b3062aa4").await
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_short_form_needs_no_other_rule() -> Result<()> {
-    check_operators("1fbe0fd4").await
-}
-
-async fn check_operators(commit: &str) -> Result<()> {
-    let (frozen, folder) = (file("tests/compat").join(commit), tempfile::tempdir()?);
-    let sources = File::open(frozen.join("sources.tar.gz"))?;
+    let (frozen, folder) = (file("tests/compat/5d944171"), tempfile::tempdir()?);
+    let sources = File::open(frozen.join("project.tar.gz"))?;
     tar::Archive::new(GzDecoder::new(sources)).unpack(&folder)?;
     let chart = folder.path().join("projects/chart");
     let cluster = Cluster::private(&ControlPlaneOptions::default()).await;
@@ -78,14 +69,14 @@ async fn check_operators(commit: &str) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_ledger_names_its_missing_rule_and_uses_it_without_a_restart() -> Result<()> {
-    let (frozen, folder) = (file("tests/compat/b3062aa4"), tempfile::tempdir()?);
+    let (frozen, folder) = (file("tests/compat/5d944171"), tempfile::tempdir()?);
     let ledger = frozen.join("manifests/ledger.yaml");
     let cluster = Cluster::private(&ControlPlaneOptions::default()).await;
     let apply = |manifests: &str| cluster.kubectl("apply --server-side -f -", manifests);
     apply(&Program::new("crds").succeeds()?);
     cluster.kubectl("wait --for=condition=Established crd --all", "");
     let roles = |flags: &str| rbac(&[&ledger], &format!("--name host --namespace host {flags}"));
-    // Like the roles of 0.3.0, these lack the rule for the finalizer of a ledger.
+    // These roles lack the rule for the finalizer of a ledger.
     let account = Account::new(&cluster, "host", &roles("--no-finalizers"));
     apply(&read(&frozen.join("additions/policy.yaml"))?);
     apply(&read(&ledger)?);

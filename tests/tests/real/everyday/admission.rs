@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use configurator_apiserver::{Admission, WebhookError, Webhooks};
+use futures::future::BoxFuture;
 use kube::api::DeleteParams;
 use serde_json::{Value, json};
 
@@ -22,18 +23,23 @@ impl Webhooks for Mirror {
         matches!(group, "apps" | "batch")
     }
 
-    fn admit(&self, write: &mut Admission<'_>) -> Result<(), WebhookError> {
-        if let (true, None, Some(object)) = (write.is_mutating, write.old, &mut write.object) {
-            let pod = &mut object["spec"]["template"]["spec"];
-            pod["nodeSelector"]["pool"] = json!("shared");
-            let containers = pod["containers"].as_array_mut().unwrap();
-            containers[0]["image"] = json!(format!(
-                "mirror/{}",
-                containers[0]["image"].as_str().unwrap()
-            ));
-            containers.push(json!({"name": "proxy", "image": "proxy:1"}));
-        }
-        Ok(())
+    fn admit<'a>(
+        &'a self,
+        write: &'a mut Admission<'_>,
+    ) -> BoxFuture<'a, Result<(), WebhookError>> {
+        Box::pin(async move {
+            if let (true, None, Some(object)) = (write.is_mutating, write.old, &mut write.object) {
+                let pod = &mut object["spec"]["template"]["spec"];
+                pod["nodeSelector"]["pool"] = json!("shared");
+                let containers = pod["containers"].as_array_mut().unwrap();
+                containers[0]["image"] = json!(format!(
+                    "mirror/{}",
+                    containers[0]["image"].as_str().unwrap()
+                ));
+                containers.push(json!({"name": "proxy", "image": "proxy:1"}));
+            }
+            Ok(())
+        })
     }
 
     fn convert(&self, _: &Value, _: &str) -> Result<Option<Value>, String> {

@@ -1,7 +1,7 @@
 //! Nothing is lost on the way to the cluster, and the host alone decides a member's life.
 
 use anyhow::{Result, ensure};
-use configurator_host::objects::items;
+use configurator_cluster::objects::items;
 use kube::api::{Patch, PatchParams};
 use serde_json::{Value, json};
 

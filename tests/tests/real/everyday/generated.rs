@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
+use configurator_cluster::objects::items;
 use configurator_core::backoff::mix;
-use configurator_host::objects::items;
 use configurator_tests::controlplane::ControlPlaneOptions;
 use configurator_tests::program::Program;
 use configurator_tests::world::apply;

@@ -1,7 +1,7 @@
 //! A deletion goes by the owner's last state, and its safeguards hold for a broken set too.
 
 use anyhow::Result;
-use configurator_host::objects::text;
+use configurator_cluster::objects::text;
 use kube::api::DeleteParams;
 use serde_json::{Value, json};
 

@@ -10,7 +10,7 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::Fault;
 use configurator_core::result::SinkResponse;
 use configurator_host::shards::Sharding;
-use configurator_host::sinks::{Scope, Sink};
+use configurator_sinks::{Scope, Sink};
 use configurator_tests::world::{World, apply};
 use kube::ResourceExt as _;
 use kube::api::{DeleteParams, DynamicObject, ListParams, Patch, PatchParams};

@@ -1,7 +1,7 @@
 //! Members that change their entry or their owner, and the prunes that wait for them.
 
 use anyhow::Result;
-use configurator_host::objects::text;
+use configurator_cluster::objects::text;
 use kube::api::DeleteParams;
 use serde_json::{Value, json};
 

@@ -3,8 +3,8 @@
 use std::net::TcpListener;
 
 use anyhow::Result;
-use configurator_host::deletion::holders::Holder;
-use configurator_host::sinks::http::HttpOptions;
+use configurator_host::internal::deletion::holders::Holder;
+use configurator_sinks::http::HttpOptions;
 use configurator_tests::configurator::make_machine;
 use serde_json::{Value, json};
 

@@ -6,14 +6,14 @@ use std::sync::{Arc, Mutex};
 
 use anyhow::Result;
 use configurator_apiserver::{ApiServer, ApiServerOptions};
+use configurator_cluster::objects;
 use configurator_core::time::Timestamp;
 use configurator_host::call_mode::CallMode;
-use configurator_host::clock::{Clock as _, SystemClock, VirtualClock};
 use configurator_host::host::HostBuilder;
-use configurator_host::objects;
-use configurator_host::resource::definitions;
-use configurator_host::sinks::configstore::EmbeddedConfigStore;
+use configurator_resource::definitions;
+use configurator_sinks::configstore::EmbeddedConfigStore;
 use configurator_store::Store;
+use configurator_tasks::clock::{Clock as _, SystemClock, VirtualClock};
 use configurator_tests::world::{Servers, StoreLocation, World, apply, seeded};
 use http::{Request, Response};
 use kube::Client;

@@ -9,11 +9,11 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use async_trait::async_trait;
+use configurator_cluster::{self as cluster, Cluster};
 use configurator_core::backoff::mix;
 use configurator_core::time::Timestamp;
 use configurator_etcd::{EtcdConfigStore, EtcdOptions};
-use configurator_host::clock::{Clock, SystemClock};
-use configurator_host::cluster::{self, Cluster};
+use configurator_tasks::clock::{Clock, SystemClock};
 use configurator_tests::controlplane::{ConnectionInfo, ControlPlane, ControlPlaneOptions};
 use configurator_tests::operator::Operator;
 use configurator_tests::polling::Polling;

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use configurator_apiserver::{ApiServer, ApiServerOptions, ServeOptions};
-use configurator_host::objects;
+use configurator_cluster::objects;
 use configurator_store::{OpenError, Store, StoreOptions};
 use configurator_tests::controlplane::{
     ConnectionInfo, ControlPlane, ControlPlaneOptions, ServerAction, unique_name,

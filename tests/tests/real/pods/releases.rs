@@ -6,15 +6,15 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_host::objects::{items, text};
+use configurator_cluster::objects::{items, text};
 use configurator_tests::guests;
 use serde_json::{Value, json};
 
 use super::node::{INSTALL, Node, Shell, until_ok};
 use super::twins::workload;
 
-const COMMIT: &str = "1fbe0fd4";
-const VERSION: &str = "0.4.0";
+const COMMIT: &str = "5d944171";
+const VERSION: &str = "0.5.0";
 const OWNERS: [&str; 6] = ["a", "b", "c", "d", "e", "f"];
 const OPERATOR: &str = r#"
 apiVersion: configurator.dev/v1alpha1

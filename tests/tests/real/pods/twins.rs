@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::Result;
-use configurator_host::objects::{items, text};
+use configurator_cluster::objects::{items, text};
 use configurator_tests::program::{Program, Running};
 use regex::Regex;
 use serde_json::{Map, Value, json};

@@ -1,7 +1,7 @@
 //! A chart's upgrade is rehearsed, held, approved and rolled out in steps, with two hosts in Pods.
 
 use anyhow::Result;
-use configurator_host::objects::{items, text};
+use configurator_cluster::objects::{items, text};
 
 use super::node::{BUSYBOX, INSTALL, Node, Shell, until_ok};
 

@@ -3,7 +3,7 @@
 use anyhow::Result;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use configurator_host::modules::oci::RegistryOptions;
+use configurator_modules::oci::RegistryOptions;
 use configurator_tests::guests::digest;
 use serde_json::{Value, json};
 

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use anyhow::Result;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use configurator_host::modules::oci::{ArtifactMetadata, Login, Registries};
-use configurator_host::modules::{
+use configurator_modules::oci::{ArtifactMetadata, Login, Registries};
+use configurator_modules::{
     ConfigMaps, DEFAULT_COPIES_SIZE, ModuleCopies, ModulePolicies, ModuleSource, ModuleSources,
 };
 use configurator_tests::guests::digest;

@@ -5,14 +5,14 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use configurator_host::host::HostBuilder;
-use configurator_host::modules::oci::{
+use configurator_modules::oci::{
     Artifact, ArtifactMetadata, CaCertificates, Login, Reference, Registries, Registry,
     RegistryOptions,
 };
-use configurator_host::modules::{
+use configurator_modules::{
     ConfigMaps, DEFAULT_COPIES_SIZE, ModuleCopies, ModulePolicy, ModuleSources,
 };
-use configurator_host::network::EgressPolicy;
+use configurator_network::EgressPolicy;
 use configurator_tests::guests;
 pub use configurator_tests::guests::{digest, scripted};
 use configurator_tests::registry::RegistryServer;

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
-use configurator_host::modules::oci::{Login, Reference, Registries, Registry, RegistryOptions};
-use configurator_host::modules::{ModulePolicies, ModulePolicy, ModuleSource as _};
-use configurator_host::network::EgressPolicy;
-use configurator_host::resource::ModuleSpec;
+use configurator_modules::oci::{Login, Reference, Registries, Registry, RegistryOptions};
+use configurator_modules::{ModulePolicies, ModulePolicy, ModuleSource as _};
+use configurator_network::EgressPolicy;
+use configurator_resource::ModuleSpec;
 use configurator_tests::loopback;
 use expect_test::{Expect, expect};
 

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 
 use anyhow::Result;
-use configurator_host::modules::oci::{ArtifactMetadata, Login, Registries, Registry};
-use configurator_host::modules::{ModulePolicies, ModuleSource as _};
+use configurator_modules::oci::{ArtifactMetadata, Login, Registries, Registry};
+use configurator_modules::{ModulePolicies, ModuleSource as _};
 use serde_json::json;
 
 use super::fixture::digest;

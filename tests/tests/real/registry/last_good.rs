@@ -3,8 +3,8 @@
 use std::sync::{Arc, Mutex};
 
 use anyhow::Result;
-use configurator_host::modules::ModuleSources;
-use configurator_host::modules::oci::Registries;
+use configurator_modules::ModuleSources;
+use configurator_modules::oci::Registries;
 use configurator_tests::world::{StoreLocation, World};
 use kube::api::{Patch, PatchParams};
 use serde_json::json;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use anyhow::Result;
-use configurator_host::modules::oci::{ArtifactMetadata, Login, Registries};
-use configurator_host::modules::{ModulePolicies, ModuleSource as _};
+use configurator_modules::oci::{ArtifactMetadata, Login, Registries};
+use configurator_modules::{ModulePolicies, ModuleSource as _};
 use configurator_tests::registry::RegistryServer;
 use serde_json::{Value, json};
 

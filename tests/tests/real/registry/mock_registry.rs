@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::Result;
-use configurator_host::modules::oci::RegistryOptions;
-use configurator_host::network::EgressPolicy;
+use configurator_modules::oci::RegistryOptions;
+use configurator_network::EgressPolicy;
 use configurator_tests::guests::digest;
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 
 use anyhow::Result;
-use configurator_host::modules::oci::Login;
+use configurator_modules::oci::Login;
 use configurator_tests::registry::RegistryServer;
 use configurator_tests::world::World;
 use serde_json::{Value, json};

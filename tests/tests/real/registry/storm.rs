@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use anyhow::Result;
 use async_trait::async_trait;
-use configurator_host::modules::oci::{Signature, SigningKey};
-use configurator_host::modules::{
+use configurator_host::observer::Notice;
+use configurator_modules::oci::{Signature, SigningKey};
+use configurator_modules::{
     FetchedModule, ModulePolicies, ModuleSource, ModuleSources, SourceError,
 };
-use configurator_host::observer::Notice;
-use configurator_host::resource::ModuleSpec;
+use configurator_resource::ModuleSpec;
 use configurator_tests::guests::digest;
 use configurator_tests::run_recorder::RunRecorder;
 use configurator_tests::world::{WAIT_TIMEOUT, World};

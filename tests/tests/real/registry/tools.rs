@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_host::modules::oci::{ArtifactMetadata, Login, SigningKey};
+use configurator_modules::oci::{ArtifactMetadata, Login, SigningKey};
 use configurator_tests::program::Program;
 use configurator_tests::registry::RegistryServer;
 use serde_json::json;

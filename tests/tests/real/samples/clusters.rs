@@ -1,8 +1,8 @@
 //! Database clusters and the objects that belong to them.
 
 use anyhow::Result;
-use configurator_host::objects;
-use configurator_host::resource::flow::resource_of;
+use configurator_cluster::objects;
+use configurator_resource::flow::resource_of;
 use configurator_tests::machine::{Machine, text};
 use configurator_tests::world::{apply, manifest};
 use kube::Client;

@@ -6,7 +6,7 @@ use std::sync::Mutex;
 
 use anyhow::Result;
 use configurator_core::document::Document;
-use configurator_host::sinks::secretstore::SecretStore as _;
+use configurator_sinks::secretstore::SecretStore as _;
 use configurator_tests::cloud::{self, Cloud, CloudOptions};
 use configurator_tests::crash_points::{ApiRequest, KillTiming};
 use configurator_tests::crashing_host::CrashingHost;

@@ -3,7 +3,7 @@
 use anyhow::{Context as _, Result};
 use configurator_core::document::Document;
 use configurator_host::host::HostBuilder;
-use configurator_host::sinks::http::HttpOptions;
+use configurator_sinks::http::HttpOptions;
 use configurator_tests::cloud::{self, Cloud, CloudOptions};
 use configurator_tests::machine::Machine;
 use configurator_tests::world::{Servers, World, manifest};

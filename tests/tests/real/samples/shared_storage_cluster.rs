@@ -3,8 +3,8 @@
 use anyhow::Result;
 use configurator_core::time::Timestamp;
 use configurator_host::call_mode::CallMode;
-use configurator_host::clock::VirtualClock;
 use configurator_host::shards::Sharding;
+use configurator_tasks::clock::VirtualClock;
 use configurator_tests::world::{Servers, StoreLocation, World};
 use expect_test::{Expect, expect};
 use kube::api::DeleteParams;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_host::resource::definitions;
+use configurator_resource::definitions;
 use configurator_tests::controlplane::ControlPlaneOptions;
 use configurator_tests::world::{apply, until};
 use futures::future::join_all;

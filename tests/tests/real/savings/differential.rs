@@ -1,9 +1,9 @@
 //! Whenever the host would skip an apply, a real API server leaves the object as it is.
 
 use anyhow::{Context as _, Result, ensure};
+use configurator_cluster::objects::{self, items, text};
 use configurator_core::backoff::mix;
-use configurator_host::objects::{self, items, text};
-use configurator_host::unchanged::Apply;
+use configurator_host::internal::unchanged::Apply;
 use configurator_tests::applications::{KUBE_PROMETHEUS, ONLINE_BOUTIQUE};
 use configurator_tests::controlplane::ControlPlaneOptions;
 use configurator_tests::world::{apply, until};

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
+use configurator_cluster::objects::{if_exists, items, text};
 use configurator_core::backoff::mix;
-use configurator_host::objects::{if_exists, items, text};
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams};
 use serde_json::{Value, json};
 use tokio::time::sleep;

@@ -2,11 +2,11 @@
 
 use anyhow::{Context as _, Result};
 use configurator_apiserver::ApiServerOptions;
+use configurator_cluster::objects;
 use configurator_host::call_mode::CallMode;
-use configurator_host::clock::{Clock as _, VirtualClock};
-use configurator_host::objects;
 use configurator_host::scope::HostScope;
 use configurator_host::shards::Sharding;
+use configurator_tasks::clock::{Clock as _, VirtualClock};
 use configurator_tests::run_recorder::RunRecorder;
 use configurator_tests::world::{SCENE, Servers, StoreLocation, World, apply, until};
 use kube::Client;

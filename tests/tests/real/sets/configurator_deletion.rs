@@ -1,7 +1,7 @@
 //! Deleting a Configurator that has sets.
 
 use anyhow::Result;
-use configurator_host::resource::ClusterConfigurator;
+use configurator_resource::ClusterConfigurator;
 use k8s_openapi::api::core::v1::Event;
 use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams};
 use serde_json::{Value, json};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use anyhow::Result;
-use configurator_host::resource::object_set::ObjectSet;
+use configurator_resource::object_set::ObjectSet;
 use configurator_tests::configurator;
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::crash_points::ApiRequest;

@@ -3,7 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use configurator_core::request::KubernetesVerb;
-use configurator_host::resource::object_set::ObjectSet;
+use configurator_resource::object_set::ObjectSet;
 use configurator_tests::gate::GateMode;
 use ring::hmac;
 use serde_json::{Value, json};

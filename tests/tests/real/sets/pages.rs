@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use configurator_host::resource::object_set::ObjectSet;
+use configurator_resource::object_set::ObjectSet;
 use kube::ResourceExt as _;
 use kube::api::{Api, DeleteParams, ListParams};
 use serde_json::{Value, json};

@@ -6,8 +6,8 @@ use std::time::Duration;
 use anyhow::Result;
 use async_trait::async_trait;
 use configurator_core::time::Timestamp;
-use configurator_host::clock::{Clock, SystemClock};
 use configurator_host::host::HostBuilder;
+use configurator_tasks::clock::{Clock, SystemClock};
 use configurator_tests::gate::{Gate, GateMode};
 use serde_json::json;
 

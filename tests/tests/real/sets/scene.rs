@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use configurator_apiserver::ApiServerOptions;
+use configurator_cluster::with_retries;
 use configurator_core::request::KubernetesVerb;
 use configurator_host::call_mode::CallMode;
-use configurator_host::clock::{Clock as _, VirtualClock};
-use configurator_host::cluster::with_retries;
 use configurator_host::host::HostBuilder;
-use configurator_host::resource::ClusterConfigurator;
-use configurator_host::resource::object_set::{ObjectSet, ObjectSetStatus};
+use configurator_resource::ClusterConfigurator;
+use configurator_resource::object_set::{ObjectSet, ObjectSetStatus};
+use configurator_tasks::clock::{Clock as _, VirtualClock};
 use configurator_tests::configurator;
 use configurator_tests::controlplane::ControlPlane;
 use configurator_tests::gate::{Gate, GateMode};

@@ -1,9 +1,9 @@
 //! The kinds and namespaces that a set spans.
 
 use anyhow::Result;
+use configurator_cluster::with_retries;
 use configurator_core::request::KubernetesVerb;
-use configurator_host::cluster::with_retries;
-use configurator_host::resource::object_set::ObjectSet;
+use configurator_resource::object_set::ObjectSet;
 use configurator_tests::gate::GateMode;
 use configurator_tests::world::SCENE;
 use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams};

@@ -2,8 +2,8 @@
 
 use anyhow::Result;
 use configurator_core::layers::Write;
-use configurator_host::resource::ClusterConfigurator;
-use configurator_host::sinks::configstore::ConfigStore as _;
+use configurator_resource::ClusterConfigurator;
+use configurator_sinks::configstore::ConfigStore as _;
 use expect_test::expect;
 use kube::api::{Api, Patch, PatchParams};
 use serde_json::{Value, json};

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::Result;
-use configurator_host::resource::ConfiguratorStatus;
+use configurator_resource::ConfiguratorStatus;
 use configurator_tests::guests::{digest, scripted, variant};
 use serde_json::json;
 
@@ -90,7 +90,7 @@ async fn a_faulty_canary_is_rolled_back_by_all_hosts() -> Result<()> {
     publish_module(folder.path(), &bad)?;
     fleet
         .until_status("both hosts roll the canary back", |status| {
-            let is_rolled_back = |host: &configurator_host::resource::HostStatus| {
+            let is_rolled_back = |host: &configurator_resource::HostStatus| {
                 let rolled_back = host.rolled_back.as_ref();
                 let is_bad = rolled_back.is_some_and(|module| module.digest == digest(&bad));
                 is_bad && host.module_digest == Some(digest(&variant(&scripted(), 1)))

@@ -2,8 +2,9 @@
 
 use anyhow::Result;
 use configurator_core::layers::Write;
-use configurator_host::shards::{Sharding, strangers};
-use configurator_host::sinks::configstore::EmbeddedConfigStore;
+use configurator_host::internal::shards::strangers;
+use configurator_host::shards::Sharding;
+use configurator_sinks::configstore::EmbeddedConfigStore;
 use configurator_tests::machine::definition;
 use configurator_tests::recording_config_store::RecordingConfigStore;
 use configurator_tests::world::{apply, until};
@@ -75,7 +76,7 @@ async fn every_bookkeeping_transaction_carries_a_fence() -> Result<()> {
         .await?;
     // Delete objects while hosts run, while no host runs, and together with their Configurators.
     let things: Api<DynamicObject> =
-        configurator_host::objects::api(&client, "example.org/v1", "Thing", "default").await?;
+        configurator_cluster::objects::api(&client, "example.org/v1", "Thing", "default").await?;
     things.delete("thing-0", &DeleteParams::default()).await?;
     fleet.delete("object-0").await?;
     fleet.until_cleaned_up("object-0").await?;
@@ -91,8 +92,7 @@ async fn every_bookkeeping_transaction_carries_a_fence() -> Result<()> {
         Ok(remaining("revisions/").await? == 4 && remaining("ledger/").await? == 4)
     })
     .await?;
-    let configurators: Api<configurator_host::resource::ClusterConfigurator> =
-        Api::all(client.clone());
+    let configurators: Api<configurator_resource::ClusterConfigurator> = Api::all(client.clone());
     configurators
         .delete_collection(&DeleteParams::default(), &ListParams::default())
         .await?;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::Result;
-use configurator_host::resource::{ClusterConfigurator, Configurator};
 use configurator_host::scope::HostScope;
+use configurator_resource::{ClusterConfigurator, Configurator};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{Api, DeleteParams, Patch, PatchParams};
 use kube::core::{Expression, Selector};

@@ -10,8 +10,8 @@ use configurator_core::fault::Fault;
 use configurator_core::result::SinkResponse;
 use configurator_core::run::{Finish, Run};
 use configurator_host::observer::{RunEnd, RunObserver};
-use configurator_host::sinks::configstore::Fence;
-use configurator_host::sinks::{Scope, Sink, Sinks};
+use configurator_sinks::configstore::Fence;
+use configurator_sinks::{Scope, Sink, Sinks};
 use serde_json::Value;
 
 /// The one-way latency of a request or a response.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
 use anyhow::{Context as _, Result};
-use configurator_host::resource::definitions;
+use configurator_resource::definitions;
 use configurator_tests::controlplane::ControlPlaneOptions;
 use configurator_tests::program::{Program, Running};
 use configurator_tests::webhooks::{self, free_address, manifest};
@@ -58,7 +58,7 @@ impl Replica {
 
     /// Waits until the body at a path contains all parts.
     async fn until(&self, path: &str, parts: &[&str]) -> Result<()> {
-        configurator_host::network::ensure_crypto_provider();
+        configurator_network::ensure_crypto_provider();
         let client = reqwest::Client::builder().no_proxy().build()?;
         let mut body = String::new();
         let waited = polling::until(path, WAIT_TIMEOUT, async || {

@@ -7,7 +7,7 @@ use configurator_core::layers::Write;
 use configurator_core::request::ConfigVerb::{Create, Delete, Update};
 use configurator_core::request::{ConfigOperation, ConfigResource, ConfigType};
 use configurator_etcd::EtcdConfigStore;
-use configurator_host::sinks::configstore::ConfigStore as _;
+use configurator_sinks::configstore::ConfigStore as _;
 use configurator_tests::controlplane::{ControlPlane, unique_name};
 use etcd_client::GetOptions;
 use futures::future::join_all;

@@ -9,8 +9,8 @@ use configurator_core::request::{
     ConfigAppConf, ConfigBasic, ConfigOperation, ConfigResource, ConfigTwoLayers, ConfigType,
     ConfigVerb,
 };
-use configurator_host::sinks::configstore::{ConfigStore, ConfigTransaction, EmbeddedConfigStore};
-use configurator_host::sinks::secretstore::{
+use configurator_sinks::configstore::{ConfigStore, ConfigTransaction, EmbeddedConfigStore};
+use configurator_sinks::secretstore::{
     EmbeddedSecretStore, KubernetesSecretStore, SealingKey, SecretStore,
 };
 use configurator_tests::controlplane::{ControlPlane, unique_name};

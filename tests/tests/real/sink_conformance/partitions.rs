@@ -2,16 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use ConfigVerb::{Create, Delete, Get};
 use anyhow::Result;
 use configurator_core::document::Document;
 use configurator_core::partition::Partition;
 use configurator_core::request::ConfigVerb;
-use configurator_host::sinks::configstore::ConfigStore as _;
-use configurator_host::sinks::secretstore::SecretStore as _;
+use configurator_sinks::configstore::ConfigStore as _;
+use configurator_sinks::secretstore::SecretStore as _;
 
 use crate::sink_conformance::fixture::{Stores, conf, on_all_stores, pod, transaction, two_layers};
-
-use ConfigVerb::{Create, Delete, Get};
 
 /// Uses a leaf key, its layer (the key prefix), and an entry with its dependent keys in each of three partitions.
 async fn partitions_are_isolated(stores: Stores) -> Result<()> {

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use configurator_core::document::Document;
-use configurator_host::sinks::secretstore::{Secret, SecretStore as _};
+use configurator_sinks::secretstore::{Secret, SecretStore as _};
 
 use crate::sink_conformance::fixture::{Stores, on_all_stores};
 

@@ -6,9 +6,9 @@ use anyhow::Result;
 use configurator_core::document::Document;
 use configurator_core::fault::FaultKind;
 use configurator_core::request::{Operation, SecretRequest, SecretVerb};
-use configurator_host::sinks::Scope;
-use configurator_host::sinks::configstore::{ConfigstoreSink, EmbeddedConfigStore};
-use configurator_host::sinks::secretstore::{
+use configurator_sinks::Scope;
+use configurator_sinks::configstore::{ConfigstoreSink, EmbeddedConfigStore};
+use configurator_sinks::secretstore::{
     EmbeddedSecretStore, RandomSecrets, SealingKey, SecretStore as _, SecretstoreSink,
 };
 use configurator_tests::unlimited::execute;

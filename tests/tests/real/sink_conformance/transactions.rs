@@ -6,8 +6,8 @@ use configurator_core::document::Document;
 use configurator_core::layers::{MAX_OPERATIONS, Write};
 use configurator_core::request::ConfigVerb::{Create, Delete, Get, Update};
 use configurator_core::request::{ConfigOperation, ConfigRequest, Operation};
-use configurator_host::sinks::Scope;
-use configurator_host::sinks::configstore::{
+use configurator_sinks::Scope;
+use configurator_sinks::configstore::{
     Companion, Condition, ConfigStore as _, ConfigstoreSink, CurrentFence, Fence,
 };
 use configurator_tests::unlimited::execute;

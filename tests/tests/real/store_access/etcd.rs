@@ -10,7 +10,7 @@ use anyhow::Result;
 use configurator_core::fault::FaultKind;
 use configurator_core::layers::Write;
 use configurator_etcd::{EtcdConfigStore, EtcdOptions};
-use configurator_host::sinks::configstore::ConfigStore as _;
+use configurator_sinks::configstore::ConfigStore as _;
 use configurator_tests::controlplane::launcher;
 use configurator_tests::polling::until;
 use configurator_tests::world::WAIT_TIMEOUT;

@@ -4,10 +4,10 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::sync::{Arc, Mutex};
 
 use anyhow::Result;
-use configurator_host::modules::oci::{Registries, RegistryOptions};
-use configurator_host::modules::{ModulePolicies, ModuleSource as _};
-use configurator_host::network::{ClientOptions, Clients, NameResolver, NetworkError};
-use configurator_host::sinks::secretstore::SecretStore as _;
+use configurator_modules::oci::{Registries, RegistryOptions};
+use configurator_modules::{ModulePolicies, ModuleSource as _};
+use configurator_network::{ClientOptions, Clients, NameResolver, NetworkError};
+use configurator_sinks::secretstore::SecretStore as _;
 use configurator_vault::{VaultAuth, VaultOptions, VaultSecretStore};
 use expect_test::expect;
 

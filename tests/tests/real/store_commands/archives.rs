@@ -7,10 +7,8 @@ use std::path::Path;
 use anyhow::Result;
 use configurator_core::document::Document;
 use configurator_core::layers::Write;
-use configurator_host::sinks::configstore::{ConfigStore as _, EmbeddedConfigStore};
-use configurator_host::sinks::secretstore::{
-    EmbeddedSecretStore, SealingKey, Secret, SecretStore as _,
-};
+use configurator_sinks::configstore::{ConfigStore as _, EmbeddedConfigStore};
+use configurator_sinks::secretstore::{EmbeddedSecretStore, SealingKey, Secret, SecretStore as _};
 use configurator_tests::program::{Program, SECRET_KEY};
 use configurator_tests::world::StoreLocation;
 use k8s_openapi::api::core::v1::Namespace;

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use configurator_core::desired::marks::SKIP_PRE_TERMINATE;
-use configurator_host::reseal::Review;
-use configurator_host::resource::object_set::ObjectSet;
-use configurator_host::sinks::configstore::EmbeddedConfigStore;
-use configurator_host::sinks::secretstore::STATE_KEY;
+use configurator_host::internal::reseal::Review;
+use configurator_resource::object_set::ObjectSet;
+use configurator_sinks::configstore::EmbeddedConfigStore;
+use configurator_sinks::secretstore::STATE_KEY;
 use configurator_tests::machine::definition;
 use configurator_tests::world::{Servers, StoreLocation, World};
 use kube::api::{DeleteParams, Patch, PatchParams};

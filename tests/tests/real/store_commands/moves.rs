@@ -6,8 +6,8 @@ use anyhow::{Result, ensure};
 use configurator_core::document::Document;
 use configurator_core::layers::Write;
 use configurator_etcd::EtcdConfigStore;
-use configurator_host::sinks::configstore::ConfigStore as _;
-use configurator_host::sinks::secretstore::{KubernetesSecretStore, SecretStore as _};
+use configurator_sinks::configstore::ConfigStore as _;
+use configurator_sinks::secretstore::{KubernetesSecretStore, SecretStore as _};
 use configurator_tests::controlplane::{ConnectionInfo, ControlPlane, ControlPlaneOptions};
 use configurator_tests::guests;
 use configurator_tests::program::{Program, Running, SECRET_KEY};
@@ -93,7 +93,7 @@ async fn a_set_and_flows_continue_in_each_store_and_after_a_lost_key() -> Result
         info,
         folder: folder.path(),
     };
-    let client = configurator_host::cluster::with_retries(&info.client().await?);
+    let client = configurator_cluster::with_retries(&info.client().await?);
     let workload = Workload(client.clone());
     for definition in
         configurator_yaml::from_multiple::<serde_json::Value>(&Program::new("crds").succeeds()?)?

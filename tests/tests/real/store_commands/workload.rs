@@ -1,9 +1,9 @@
 //! A set and three machines that are in progress, with one machine for each location of a state.
 
 use anyhow::Result;
-use configurator_host::objects;
-use configurator_host::resource::ClusterConfigurator;
-use configurator_host::resource::object_set::ObjectSet;
+use configurator_cluster::objects;
+use configurator_resource::ClusterConfigurator;
+use configurator_resource::object_set::ObjectSet;
 use configurator_tests::configurator;
 use configurator_tests::machine::{Machine, definition, step, steps};
 use configurator_tests::polling::until;

@@ -1,9 +1,9 @@
 //! A Configurator reads and writes objects with the permissions of its ServiceAccount.
 
 use anyhow::{Context as _, Result};
+use configurator_cluster::Cluster;
 use configurator_core::request::ObjectRef;
-use configurator_host::cluster::Cluster;
-use configurator_host::resource::{ConfiguratorStatus, get};
+use configurator_resource::{ConfiguratorStatus, get};
 use configurator_tests::configurator;
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::world::{StoreLocation, World};

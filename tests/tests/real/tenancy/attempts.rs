@@ -8,7 +8,7 @@ use std::sync::OnceLock;
 
 use anyhow::{Context as _, Result};
 use configurator_core::request::ObjectRef;
-use configurator_host::resource::get;
+use configurator_resource::get;
 use configurator_tests::configurator;
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::world::{StoreLocation, World};

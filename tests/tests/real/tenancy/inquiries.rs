@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use anyhow::Result;
+use configurator_cluster::objects;
 use configurator_core::plan::Plan;
 use configurator_core::result::RequestResult;
 use configurator_core::run::Run;
+use configurator_host::internal::declaration;
+use configurator_host::internal::permissions::Permissions;
 use configurator_host::observer::RunObserver;
-use configurator_host::permissions::Permissions;
 use configurator_host::preview::{PreviewRequest, Subject};
-use configurator_host::{declaration, objects};
 use configurator_tests::configurator;
 use configurator_tests::controlplane::{ConnectionInfo, ControlPlane, ControlPlaneOptions};
 use configurator_tests::world::World;
@@ -67,11 +68,10 @@ impl RunObserver for Results {
 async fn start_kubelet(info: &ConnectionInfo) -> Result<u16> {
     let certificate = CertificateDer::from_pem_file(info.dir.join("server.crt"))?;
     let key = PrivateKeyDer::from_pem_file(info.dir.join("server.key"))?;
-    let tls =
-        ServerConfig::builder_with_provider(configurator_host::network::ring_provider().into())
-            .with_safe_default_protocol_versions()?
-            .with_no_client_auth()
-            .with_single_cert(vec![certificate], key)?;
+    let tls = ServerConfig::builder_with_provider(configurator_network::ring_provider().into())
+        .with_safe_default_protocol_versions()?
+        .with_no_client_auth()
+        .with_single_cert(vec![certificate], key)?;
     let (acceptor, listener) = (
         TlsAcceptor::from(Arc::new(tls)),
         TcpListener::bind("127.0.0.1:0").await?,

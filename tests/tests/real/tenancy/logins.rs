@@ -8,7 +8,7 @@ use axum::extract::State;
 use axum::response::IntoResponse;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use configurator_host::sinks::http::HttpOptions;
+use configurator_sinks::http::HttpOptions;
 use configurator_tests::configurator;
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::world::World;

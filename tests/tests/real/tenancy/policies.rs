@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result};
 use configurator_core::request::ObjectRef;
 use configurator_host::host::DefaultPolicy;
-use configurator_host::resource::{ConfiguratorStatus, get};
+use configurator_resource::{ConfiguratorStatus, get};
 use configurator_tests::configurator;
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::world::{Servers, StoreLocation, World};

@@ -2,8 +2,8 @@
 
 use anyhow::{Context as _, Result};
 use configurator_core::request::ObjectRef;
-use configurator_host::resource::command::{Command, CommandPhase};
-use configurator_host::resource::{Configurator, ConfiguratorStatus, get};
+use configurator_resource::command::{Command, CommandPhase};
+use configurator_resource::{Configurator, ConfiguratorStatus, get};
 use configurator_tests::configurator;
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use configurator_tests::machine::definition;

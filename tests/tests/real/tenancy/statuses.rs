@@ -2,8 +2,8 @@
 
 use anyhow::Result;
 use configurator_core::request::ObjectRef;
-use configurator_host::configurator::status::write_host;
-use configurator_host::resource::HostStatus;
+use configurator_host::internal::configurator::status::write_host;
+use configurator_resource::HostStatus;
 use configurator_tests::configurator;
 use configurator_tests::controlplane::{ControlPlane, ControlPlaneOptions};
 use kube::ResourceExt as _;

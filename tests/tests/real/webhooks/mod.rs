@@ -8,7 +8,7 @@ mod real;
 mod repairs;
 
 use anyhow::{Result, ensure};
-use configurator_host::objects;
+use configurator_cluster::objects;
 use configurator_tests::program::Program;
 use configurator_tests::webhooks::{manifest, widget};
 use configurator_tests::world::{WAIT_TIMEOUT, World, apply};

@@ -1,7 +1,7 @@
 //! Subresources, match conditions, reinvocation, causes, reads, and Configurators with only webhooks.
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_host::objects;
+use configurator_cluster::objects;
 use configurator_simulator::scenario::{Scenario, Step};
 use configurator_tests::guests;
 use configurator_tests::program::Program;

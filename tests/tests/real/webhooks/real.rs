@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use configurator_core::layers::Write;
-use configurator_host::resource::definitions;
-use configurator_host::sinks::configstore::{ConfigStore as _, KubernetesRecordStore};
+use configurator_resource::definitions;
+use configurator_sinks::configstore::{ConfigStore as _, KubernetesRecordStore};
 use configurator_tests::controlplane::ControlPlaneOptions;
 use configurator_tests::guests;
 use configurator_tests::program::Program;

@@ -12,7 +12,7 @@ use super::real::{Installation, READY};
 use super::{contains, until_attempt, until_contains, until_status};
 
 async fn get(address: SocketAddr, path: &str) -> Result<reqwest::Response> {
-    configurator_host::network::ensure_crypto_provider();
+    configurator_network::ensure_crypto_provider();
     let client = reqwest::Client::builder().no_proxy().build()?;
     Ok(client.get(format!("http://{address}{path}")).send().await?)
 }

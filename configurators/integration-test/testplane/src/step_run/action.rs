@@ -1,7 +1,7 @@
 //! The first stage of a step: its writes, or its HTTP request.
 
-use configurator_sdk::bindings::configurator::handler::requests::KubernetesVerb;
 use configurator_sdk::http::Http;
+use configurator_sdk::operation::KubernetesVerb;
 use serde_json::{Value, json};
 
 use crate::conclusion::{Conclusion, Stall, Verdict};

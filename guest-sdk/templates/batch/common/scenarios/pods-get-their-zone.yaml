@@ -1,5 +1,4 @@
 description: Pods get the zone of their Node, and a Pod on a missing Node is skipped
-recovery: true
 objects:
   - {apiVersion: v1, kind: Node, metadata: {name: worker-1, labels: {topology.kubernetes.io/zone: north}}}
   - {apiVersion: v1, kind: Pod, metadata: {namespace: default, name: api}, spec: {nodeName: worker-1, containers: [{name: api, image: "api:1"}]}}

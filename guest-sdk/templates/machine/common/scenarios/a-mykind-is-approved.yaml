@@ -1,5 +1,4 @@
 description: A MyKind goes live after its approval
-recovery: true
 manifests: [../crd.yaml]
 objects:
   - {apiVersion: example.org/v1, kind: MyKind, metadata: {namespace: default, name: web}, spec: {version: 1.4.0}}

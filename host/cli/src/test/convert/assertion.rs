@@ -1,7 +1,7 @@
 //! Converts a chainsaw assertion tree to an expectation.
 
 use anyhow::{Context as _, ensure};
-use configurator_host::objects::text;
+use configurator_cluster::objects::text;
 use serde_json::{Map, Value, json};
 
 use super::scope::{Scope, enclosed};

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
-use configurator_host::objects::{items, text};
-use configurator_host::testplane::{API_VERSION, INTEGRATION_TEST};
+use configurator_cluster::objects::{items, text};
+use configurator_host::internal::testplane::{API_VERSION, INTEGRATION_TEST};
 use serde_json::{Map, Value, json};
 
 use super::discovery::Format;

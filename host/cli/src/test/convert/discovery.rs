@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use configurator_host::objects::text;
+use configurator_cluster::objects::text;
 use serde_json::Value;
 
 use super::kuttl;

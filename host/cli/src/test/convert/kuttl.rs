@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use anyhow::{bail, ensure};
-use configurator_host::objects::text;
+use configurator_cluster::objects::text;
 use serde_json::{Value, json};
 
 use super::{assertion, fields, files};

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
-use configurator_host::objects::text;
+use configurator_cluster::objects::text;
 use serde_json::{Map, Value, json};
 
 use super::discovery::Format;

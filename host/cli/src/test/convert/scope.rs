@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, anyhow, bail};
 use cel::{Context, Env, extensions};
-use configurator_host::objects::text;
+use configurator_cluster::objects::text;
 use serde_json::Value;
 
 use super::{assertion, fields, jmespath};

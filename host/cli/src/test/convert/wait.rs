@@ -1,7 +1,7 @@
 //! Converts the operation `wait`, which chainsaw passes to `kubectl wait`.
 
 use anyhow::{Context as _, bail, ensure};
-use configurator_host::objects::text;
+use configurator_cluster::objects::text;
 use serde_json::{Value, json};
 
 use super::{assertion, fields};

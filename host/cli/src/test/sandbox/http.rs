@@ -6,8 +6,8 @@ use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::result::SinkResponse;
-use configurator_host::sinks::http::HttpSink;
-use configurator_host::sinks::{Scope, Sink};
+use configurator_sinks::http::HttpSink;
+use configurator_sinks::{Scope, Sink};
 use tokio::runtime::Handle;
 
 /// A sink that sends requests in real time. Virtual time pauses meanwhile, so each response appears to be instant.

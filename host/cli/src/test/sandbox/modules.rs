@@ -7,10 +7,10 @@ use std::time::Duration;
 use async_trait::async_trait;
 use configurator_guest::module::Module;
 use configurator_guest::runtime::GuestRuntime;
-use configurator_host::modules::{
+use configurator_modules::{
     FetchedModule, ModuleDirectory, ModulePolicies, ModuleSource, SourceError,
 };
-use configurator_host::resource::ModuleSpec;
+use configurator_resource::ModuleSpec;
 
 /// The poll interval. It is very long because modules do not change during a test.
 const INTERVAL: Duration = Duration::from_hours(24 * 365);

@@ -1,10 +1,11 @@
 //! Templates, which are prepared APIs. Each sandbox starts with a fork of a template. Each kind of test has its own template.
 
 use configurator_apiserver::{ApiServer, ApiServerOptions};
+use configurator_cluster::objects::{self, ObjectError};
 use configurator_core::request::ObjectRef;
-use configurator_host::objects::{self, ObjectError};
-use configurator_host::resource::ClusterConfigurator;
-use configurator_host::{resource, workloads};
+use configurator_host::workloads;
+use configurator_resource as resource;
+use configurator_resource::ClusterConfigurator;
 use configurator_store::Store;
 use k8s_openapi::api::core::v1::Node;
 use kube::api::{DeleteParams, Patch, PatchParams};

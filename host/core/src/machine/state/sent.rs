@@ -21,7 +21,6 @@ struct Record {
 
 impl State {
     /// Records the redacted descriptions of the requests that an entry is about to send.
-    #[doc(hidden)]
     pub fn record_sent(&mut self, entry: u64, requests: &[String]) {
         let Some(root) = self.nodes.get_mut(&self.phase) else {
             return;
@@ -40,7 +39,6 @@ impl State {
 
 impl NodeState {
     /// Returns the descriptions of the requests whose outcome is unknown. Hosts of earlier releases record none.
-    #[doc(hidden)]
     #[must_use]
     pub fn unconfirmed_requests(&self) -> Vec<String> {
         let record = self.leaf.record().filter(|_| self.leaf.is_unknown);
@@ -50,7 +48,6 @@ impl NodeState {
 
 impl LeafState {
     /// Returns the details as the handler returned them.
-    #[doc(hidden)]
     #[must_use]
     pub fn handler_details(&self) -> Option<Document> {
         self.record()

@@ -112,7 +112,7 @@ fn observe_deleting(harness: &mut Harness, uid: &str) {
         deleting_since: Some(harness.now),
         appeared_at: None,
     };
-    let actions = harness.queue.observe(observed, harness.now);
+    let actions = harness.queue.observe(observed, None, harness.now);
     harness.record(actions);
 }
 
@@ -220,18 +220,15 @@ fn a_new_module_runs_a_failed_cleanup_again() {
 
 #[test]
 fn a_retry_repeats_the_cleanup_of_an_object_that_is_gone_unless_it_is_selected_again() {
-    for (kind, recovers, wait) in [
-        (FaultKind::OutcomeUnknown, true, 600_000),
-        (FaultKind::RetryExceedLimit, true, 0),
-        (FaultKind::RetryExceedLimit, false, 600_000),
+    for (kind, wait) in [
+        (FaultKind::OutcomeUnknown, 600_000),
+        (FaultKind::RetryExceedLimit, 0),
     ] {
         let failed = || Finish::Failed {
             failure: failure(kind),
             failures: 1,
         };
-        let mut with_ledger = configurator();
-        with_ledger.retry.recovers = recovers;
-        let mut harness = Harness::listed(with_ledger);
+        let mut harness = Harness::listed(configurator());
         harness.observe("a", 1).succeed("a").gone("a");
         harness.end("a", failed()).text.clear();
         assert_eq!(harness.wait(wait).text, "");
@@ -298,9 +295,7 @@ fn with_waiting_successor(configurator: Configurator) -> Harness {
 
 #[test]
 fn a_failed_cleanup_holds_its_name_until_it_succeeds_or_is_dismissed() {
-    let mut recovering = configurator();
-    recovering.retry.recovers = true;
-    let mut harness = with_waiting_successor(recovering.clone());
+    let mut harness = with_waiting_successor(configurator());
     harness.observe_with_uid("a", "other", 2).check(expect![""]);
     assert!(harness.queue.is_settled() && harness.queue.counts().failed == 1);
     harness.wait(10_000).succeed("a").check(expect![[r#"
@@ -310,7 +305,7 @@ fn a_failed_cleanup_holds_its_name_until_it_succeeds_or_is_dismissed() {
         start Phases a:Added after 0 failures
     "#]]);
 
-    let mut harness = with_waiting_successor(recovering);
+    let mut harness = with_waiting_successor(configurator());
     harness.queue.dismiss(&key("a"));
     let actions = harness.queue.resume_name(&key("a"), harness.now);
     harness
@@ -352,7 +347,6 @@ fn a_retry_survives_a_cleanup_that_a_listing_reveals_during_the_run() {
 fn an_event_without_a_change_does_not_repeat_a_failed_cleanup() {
     let mut with_finalizer = configurator();
     with_finalizer.deletion.detection = DeletionDetection::Finalizer;
-    with_finalizer.retry.recovers = true;
     let failed = Finish::Failed {
         failure: failure(FaultKind::RetryExceedLimit),
         failures: 1,

@@ -99,12 +99,17 @@ fn a_member_change_during_an_outage_starts_a_run_after_the_outage() {
 }
 
 #[test]
-fn a_permanent_failure_cancels_the_requeue() {
-    let mut harness = harness_with_requeue(RunEnd::Finished(Finish::Failed {
-        failure: failure(FaultKind::ResourcePermission),
-        failures: 1,
-    }));
-    assert!(!is_running(harness.wait(5000)));
+fn only_a_failure_that_cannot_pass_cancels_the_requeue() {
+    for (kind, runs) in [
+        (FaultKind::OutcomeUnknown, false),
+        (FaultKind::ResourcePermission, true),
+    ] {
+        let mut harness = harness_with_requeue(RunEnd::Finished(Finish::Failed {
+            failure: failure(kind),
+            failures: 1,
+        }));
+        assert_eq!(is_running(harness.wait(5000)), runs, "{kind:?}");
+    }
 }
 
 fn change_related(harness: &mut Harness, affected: AffectedObjects) {

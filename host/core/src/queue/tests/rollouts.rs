@@ -15,7 +15,7 @@ impl Harness {
 
     fn start_canary(&mut self, percent: u8) -> &mut Self {
         let canary = Fraction::new(percent);
-        self.queue.set_canary(Some(canary), self.now);
+        self.queue.set_cohort(Some(canary.into()), self.now);
         let actions = self
             .queue
             .rerun_matching(|uid| canary.contains(uid), self.now);
@@ -193,7 +193,7 @@ fn a_canary_waits_until_each_of_its_objects_has_finished_a_run() {
     assert_eq!(harness.canary_counts(), (3, 1));
     harness.gone("e");
     assert_eq!(harness.canary_counts(), (2, 0));
-    harness.queue.set_canary(None, harness.now);
+    harness.queue.set_cohort(None, harness.now);
     assert_eq!(harness.queue.canary_objects(), None);
 }
 

@@ -59,7 +59,7 @@ fn a_restart_waits_unless_the_object_changes() {
 #[test]
 fn a_failed_object_runs_again_at_its_next_change() {
     let fail = || Finish::Failed {
-        failure: failure(FaultKind::ResourcePermission),
+        failure: failure(FaultKind::OutcomeUnknown),
         failures: 1,
     };
     Harness::listed(configurator())
@@ -69,7 +69,7 @@ fn a_failed_object_runs_again_at_its_next_change() {
         .observe("a", 1)
         .check(expect![[r#"
             start Phases a:Added after 0 failures
-            permanently fail a-uid after 1: ResourcePermission
+            permanently fail a-uid after 1: OutcomeUnknown
         "#]])
         .observe("a", 2)
         .succeed("a")

@@ -43,6 +43,7 @@ fn suspects_hold_half_of_the_slots_and_alternate_with_others() {
 fn suspects_leave_one_slot_free_for_other_objects() {
     let mut declared = configurator();
     declared.concurrency = 3;
+    declared.retry.max_resync_delay = std::time::Duration::ZERO;
     let mut harness = Harness::listed(declared);
     harness.make_suspects(&["bad-1", "bad-2", "bad-3"]);
     // No other object has started a run for a long time.

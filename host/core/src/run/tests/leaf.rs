@@ -42,7 +42,7 @@ fn leaf<'a>(
     );
     let results = vec![("eni".into(), ResultEntry::One(result_for(&get("eni"))))];
     Harness::at_step(
-        Run::enter_leaf(start, "InFlight", entry, results, at(0)),
+        Run::enter_leaf(&origin_of(&start), start, "InFlight", entry, results, at(0)),
         handler,
     )
 }

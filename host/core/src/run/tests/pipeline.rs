@@ -413,8 +413,10 @@ fn a_leaf_ends_with_the_merged_outcome() {
         output_with_requeue(30),
         with_outcome(Outcome::Stop),
     ];
+    let start = start(configurator(), &["a"]);
     let entered = Run::enter_leaf(
-        start(configurator(), &["a"]),
+        &origin_of(&start),
+        start,
         "InFlight",
         entry,
         Vec::new(),

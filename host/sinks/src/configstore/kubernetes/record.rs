@@ -96,7 +96,6 @@ impl Record {
     }
 }
 
-#[doc(hidden)]
 impl StoreWatch {
     /// Returns the version in which the store has just read or written this value. The key must have a record of its own.
     pub fn version_of_record(&self, key: &str, value: &str) -> Option<WatchedVersion> {

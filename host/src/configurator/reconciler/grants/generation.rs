@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use configurator_core::configurator::Configurator;
 use configurator_guest::module::Module;
+use configurator_resource as resource;
 use kube::api::ApiResource;
 use parking_lot::Mutex;
 
@@ -15,11 +16,11 @@ use crate::configurator::reconciler::webhooks::{check_patching, check_write_gran
 use crate::configurator::status::Refusal;
 use crate::declaration::permissions::WatchedResource;
 use crate::host_context::HostContext;
+use crate::parameters;
 use crate::rollout::admitted::AdmittedModule;
 use crate::telemetry::report::reason::Reason;
 use crate::tenancy::policies::NamespacePolicy;
 use crate::worker::related::RelatedWatch;
-use crate::{parameters, resource};
 
 pub(super) struct Generation {
     declared: Arc<resource::Configurator>,

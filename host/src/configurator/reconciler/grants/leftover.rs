@@ -1,12 +1,14 @@
 //! The grants that registered webhooks need while no generation runs.
 
+use configurator_cluster::objects;
+use configurator_resource as resource;
+
 use crate::configurator::reconciler::account::check_permissions_of;
 use crate::configurator::status::Refusal;
 use crate::declaration::permissions::Permission;
 use crate::host_context::HostContext;
 use crate::telemetry::report::reason::Reason;
 use crate::tenancy::policies::NamespacePolicy;
-use crate::{objects, resource};
 
 /// Checks that the tenant may still watch the resources whose writes its webhooks hold up.
 pub(super) async fn check(

@@ -6,10 +6,12 @@ use configurator_core::canary::{CanaryPolicy, CanaryProgress};
 use configurator_core::count::counted;
 use configurator_core::rollout::stage::{Census, Evidence, Goal, Spare, Verdict};
 use configurator_core::time::Timestamp;
+use configurator_resource::{
+    CohortStatus, HostCanaryStatus, HostStatus, RolledBackStatus, StageStatus,
+};
 
 use super::candidate::Candidate;
 use crate::configurator::reconciler::Reconciler;
-use crate::resource::{CohortStatus, HostCanaryStatus, HostStatus, RolledBackStatus, StageStatus};
 use crate::rollout::canary::{self, Canary};
 use crate::rollout::hold;
 use crate::rollout::tally::MAX_NAMED;
@@ -42,9 +44,8 @@ impl Reconciler {
         let (now, is_staged) = (self.host.clock.now(), candidate.spec().is_staged());
         let local = local_status(candidate, worker, &self.observed.report);
         let others = Vec::from_iter(others.iter().cloned().map(|mut other| {
-            // A host of 0.4.0 names no cohort, and knows no steps.
             let is_current = |found: &HostCanaryStatus| {
-                (found.cohort.as_ref()).map_or(!is_staged, |found| *found.name == *cohort.name)
+                (found.cohort.as_ref()).is_some_and(|found| *found.name == *cohort.name)
             };
             other.canary.take_if(|found| !is_current(found));
             other
@@ -134,16 +135,12 @@ impl Reconciler {
         }
     }
 
-    /// Returns false while the objects of a shard are on their way to another host. Hosts of 0.4.0 do not say what they have counted.
+    /// Returns false while the objects of a shard are on their way to another host.
     fn has_counted_all_shards(&self, hosts: &[&HostCanaryStatus]) -> bool {
-        let counted = hosts.iter().map(|host| Some(&host.cohort.as_ref()?.shards));
-        let counted = counted
-            .collect::<Option<Vec<&Vec<u16>>>>()
-            .zip(self.host.shards.as_ref());
-        counted.is_none_or(|(counted, shards)| {
-            BTreeSet::from_iter(counted.into_iter().flatten()).len()
-                >= usize::from(shards.shard_count())
-        })
+        let cohorts = hosts.iter().filter_map(|host| host.cohort.as_ref());
+        let counted = BTreeSet::from_iter(cohorts.flat_map(|cohort| &cohort.shards));
+        (self.host.shards.as_ref())
+            .is_none_or(|shards| counted.len() >= usize::from(shards.shard_count()))
     }
 
     /// `halt` says what a halted step waits for.

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use configurator_core::canary::{Cohort, Fraction};
 use configurator_core::rollout::stage::Stage;
 use configurator_core::time::Timestamp;
+use configurator_resource::{EffectSpec, HostStatus, RolloutSpec, RolloutStatus, StageStatus};
 
 use super::Rollouts;
 use super::plans::Basis;
 use crate::configurator::reconciler::choose::Choice;
-use crate::resource::{EffectSpec, HostStatus, RolloutSpec, RolloutStatus, StageStatus};
 use crate::rollout::canary::Canary;
 use crate::rollout::version::{Identity, Version};
 

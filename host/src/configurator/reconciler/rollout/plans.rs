@@ -6,6 +6,9 @@ use std::time::Duration;
 use configurator_core::configurator::Configurator;
 use configurator_core::rollout::stage::Stage;
 use configurator_core::run::RunMember;
+use configurator_resource as resource;
+use configurator_resource::RehearsalStatus;
+use configurator_tasks::in_background;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, join_all};
 use kube::api::ApiResource;
@@ -13,16 +16,14 @@ use kube::core::Selector;
 
 use crate::configurator::reconciler::Reconciler;
 use crate::configurator::reconciler::load::{LoadedConfigurator, select_namespaces};
+use crate::declaration;
 use crate::declaration::permissions::WatchedResource;
 use crate::host_context::HostContext;
 use crate::planner::rehearsal::Rehearsal;
 use crate::planner::{PreviewConfigurator, for_plans};
-use crate::resource::RehearsalStatus;
 use crate::rollout::tally::Suspect;
 use crate::rollout::version::Version;
-use crate::tasks::in_background;
 use crate::watching::mailbox::take_output;
-use crate::{declaration, resource};
 
 /// The number of suspects that the host plans at once.
 const MAX_SUSPECTS: usize = 4;

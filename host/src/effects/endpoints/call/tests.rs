@@ -11,12 +11,12 @@ use configurator_core::endpoint::Endpoint;
 use configurator_core::endpoint::login::{AccountToken, OAuth2};
 use configurator_core::result::HttpResponse;
 use configurator_core::service_account::ServiceAccount;
+use configurator_sinks::Sink;
 use kube::client::Body;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::sinks::Sink;
 
 /// The facts that the API server reports, and the requests that the HTTP servers have received.
 struct Servers {

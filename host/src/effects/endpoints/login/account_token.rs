@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use configurator_cluster::impersonation::acting_as;
+use configurator_cluster::objects::{describe_error, is_allowed};
 use configurator_core::endpoint::login::AccountToken;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::service_account::ServiceAccount;
@@ -11,8 +13,6 @@ use kube::api::PostParams;
 use kube::{Api, Client};
 
 use super::{Attempt, is_usable, unavailable};
-use crate::cluster::impersonation::acting_as;
-use crate::objects::{describe_error, is_allowed};
 
 /// The shortest lifetime that Kubernetes grants.
 const LIFETIME_SECONDS: u32 = 600;

@@ -6,11 +6,11 @@ use configurator_core::endpoint::login::WebIdentity;
 use configurator_core::fault::Fault;
 use configurator_core::result::HttpResponse;
 use configurator_core::time::Timestamp;
+use configurator_tasks::clock::{Clock as _, SystemClock};
 use oauth2::url::form_urlencoded::Serializer;
 use serde::Deserialize;
 
 use super::{Attempt, Issued, Keys, MAX_TOKEN, Token, account_token, is_usable, refusal};
-use crate::tasks::clock::{Clock as _, SystemClock};
 
 /// The shortest lifetime that STS grants.
 const LIFETIME: Duration = Duration::from_mins(15);

@@ -11,6 +11,7 @@ use configurator_core::request::{HttpRequest, Operation, SinkName};
 use configurator_core::result::{HttpResponse, RequestResult};
 use configurator_core::run::Run;
 use configurator_core::time::Timestamp;
+use configurator_sinks::cipher::Cipher;
 use serde::de::DeserializeOwned;
 
 use super::{
@@ -19,7 +20,6 @@ use super::{
 use crate::effects::idempotency::ObjectEffects;
 use crate::effects::idempotency::renewals::{Change, Fallback};
 use crate::records::seal::StateKey;
-use crate::sinks::cipher::Cipher;
 
 /// The header that carries the key.
 const HEADER: &str = "idempotency-key";

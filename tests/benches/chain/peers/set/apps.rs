@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_host::objects::{self, items};
+use configurator_cluster::objects::{self, items};
 use configurator_tests::controlplane::ConnectionInfo;
 use configurator_tests::world;
 use futures::stream::BoxStream;

@@ -1,5 +1,4 @@
 description: A handler runs commands, reads logs, asks for a review, follows a link and discovers the API
-recovery: true
 configurator: ../workload.yaml
 manifests: [../objects.yaml]
 exec:

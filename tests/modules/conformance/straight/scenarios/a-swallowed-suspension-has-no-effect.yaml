@@ -1,5 +1,4 @@
 description: The SDK discards the write and the status that follow a swallowed suspension, and six reads share a round
-recovery: true
 configurator: ../edges.yaml
 manifests: [../objects.yaml]
 config: {two/a/b: leaf}

@@ -1,5 +1,4 @@
 description: A handler reads both stores and an endpoint, waits out an outage, uses the result of a write, requeues, and cleans up
-recovery: true
 configurator: ../account.yaml
 manifests: [../objects.yaml]
 config: {basic/zone: north}

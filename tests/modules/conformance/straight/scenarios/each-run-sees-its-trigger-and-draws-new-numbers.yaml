@@ -1,7 +1,6 @@
 description: Only a followed field starts a run, a list has only metadata, and each tick has its time and its own secure number
 configurator: ../origin.yaml
 manifests: [../objects.yaml]
-recovery: true
 steps:
   - apply: {apiVersion: v1, kind: ConfigMap, metadata: {name: settings, namespace: default}, data: {level: high}}
   - apply: {apiVersion: v1, kind: ConfigMap, metadata: {name: settings, namespace: default}, data: {level: high, other: ignored}}

@@ -1,5 +1,4 @@
 description: The status follows a ConfigMap that the handler read, and a member that is not ready yet, also after a restart
-recovery: true
 configurator: ../members.yaml
 manifests: [../objects.yaml]
 steps:

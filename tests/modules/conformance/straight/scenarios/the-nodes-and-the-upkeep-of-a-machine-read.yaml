@@ -1,5 +1,4 @@
 description: A node sees no answers in its last entry, a node with `once` repeats a failed read, and the upkeep follows its member
-recovery: true
 configurator: ../machine.yaml
 manifests: [../objects.yaml]
 config: {basic/zone: north}

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use configurator_host::objects::text;
-use configurator_host::sinks::secretstore::KubernetesSecretStore;
+use configurator_cluster::objects::text;
+use configurator_sinks::secretstore::KubernetesSecretStore;
 use configurator_tests::controlplane::ControlPlaneOptions;
 use configurator_tests::guests;
 use serde_json::{Value, json};

@@ -7,7 +7,7 @@ use std::fs;
 use anyhow::Result;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use configurator_host::recording::Recording;
+use configurator_host::internal::recording::Recording;
 use configurator_tests::container::{self, Container};
 use configurator_tests::controlplane::{ConnectionInfo, ControlPlaneOptions};
 use configurator_tests::program::{Program, Running, WAIT_TIMEOUT, until};

@@ -202,7 +202,7 @@ impl Scene {
 
     /// Waits until more than `runs` runs have succeeded, and no other is due. Returns their number.
     pub async fn idle_after(&self, runs: u64) -> Result<u64> {
-        configurator_host::network::ensure_crypto_provider();
+        configurator_network::ensure_crypto_provider();
         let client = reqwest::Client::builder()
             .tls_certs_only([])
             .no_proxy()

@@ -1,6 +1,7 @@
 //! A mutating webhook for the workloads on the embedded API.
 
 use configurator_apiserver::{Admission, WebhookError, Webhooks};
+use futures::future::BoxFuture;
 use serde_json::{Value, json};
 
 use super::dice::Dice;
@@ -51,45 +52,51 @@ impl Webhooks for Webhook {
         ["Deployment", "Job"].contains(&kind)
     }
 
-    fn admit(&self, write: &mut Admission<'_>) -> Result<(), WebhookError> {
-        let Policy {
-            mutation,
-            on_create_only,
-        } = self.policy;
-        let applies = write.is_mutating && (write.old.is_none() || !on_create_only);
-        let Some(object) = write.object.as_deref_mut().filter(|_| applies) else {
-            return Ok(());
-        };
-        let template = &mut object["spec"]["template"];
-        match mutation {
-            Mutation::RewriteImage => {
-                for container in template["spec"]["containers"]
-                    .as_array_mut()
-                    .into_iter()
-                    .flatten()
-                {
-                    let image = container["image"].as_str().unwrap_or_default();
-                    container["image"] =
-                        json!(format!("{MIRROR}{}", image.trim_start_matches(MIRROR)));
+    fn admit<'a>(
+        &'a self,
+        write: &'a mut Admission<'_>,
+    ) -> BoxFuture<'a, Result<(), WebhookError>> {
+        Box::pin(async move {
+            let Policy {
+                mutation,
+                on_create_only,
+            } = self.policy;
+            let applies = write.is_mutating && (write.old.is_none() || !on_create_only);
+            let Some(object) = write.object.as_deref_mut().filter(|_| applies) else {
+                return Ok(());
+            };
+            let template = &mut object["spec"]["template"];
+            match mutation {
+                Mutation::RewriteImage => {
+                    for container in template["spec"]["containers"]
+                        .as_array_mut()
+                        .into_iter()
+                        .flatten()
+                    {
+                        let image = container["image"].as_str().unwrap_or_default();
+                        container["image"] =
+                            json!(format!("{MIRROR}{}", image.trim_start_matches(MIRROR)));
+                    }
+                }
+                Mutation::InjectContainer => inject(
+                    &mut template["spec"]["containers"],
+                    "name",
+                    json!({"name": "proxy", "image": "proxy:1"}),
+                ),
+                Mutation::InjectToleration => inject(
+                    &mut template["spec"]["tolerations"],
+                    "key",
+                    json!({"key": "spot", "operator": "Exists"}),
+                ),
+                Mutation::Stamp(key) => {
+                    // The template of a Job is immutable, so nobody could write a Job if each write stamped it.
+                    let target = if on_create_only { template } else { object };
+                    target["metadata"]["annotations"][key] =
+                        json!(self.journal.seconds().to_string());
                 }
             }
-            Mutation::InjectContainer => inject(
-                &mut template["spec"]["containers"],
-                "name",
-                json!({"name": "proxy", "image": "proxy:1"}),
-            ),
-            Mutation::InjectToleration => inject(
-                &mut template["spec"]["tolerations"],
-                "key",
-                json!({"key": "spot", "operator": "Exists"}),
-            ),
-            Mutation::Stamp(key) => {
-                // The template of a Job is immutable, so nobody could write a Job if each write stamped it.
-                let target = if on_create_only { template } else { object };
-                target["metadata"]["annotations"][key] = json!(self.journal.seconds().to_string());
-            }
-        }
-        Ok(())
+            Ok(())
+        })
     }
 
     fn convert(&self, _: &Value, _: &str) -> Result<Option<Value>, String> {

@@ -5,7 +5,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use configurator_host::sinks::configstore::ConfigStore;
+use configurator_sinks::configstore::ConfigStore;
 use kube::client::Body;
 use tokio::time::Instant;
 

@@ -13,7 +13,7 @@ use configurator_core::result::{RequestResult, SinkResponse};
 use configurator_core::run::{Call, Chain, Finish, Run, RunEnd};
 use configurator_core::time::Timestamp;
 use configurator_host::observer::RunObserver;
-use configurator_host::sinks::{Scope, Sink};
+use configurator_sinks::{Scope, Sink};
 use serde::Deserialize;
 use serde_json::Value;
 use tokio::time::Instant;

@@ -24,7 +24,7 @@ mod wire;
 mod workloads;
 
 use anyhow::{Result, ensure};
-use configurator_host::objects::text;
+use configurator_cluster::objects::text;
 use configurator_tests::controlplane::ControlPlaneOptions;
 use futures::future::join_all;
 
@@ -32,7 +32,6 @@ pub use self::combination::{SITE, definition};
 use self::disturbances::Disturbance;
 use self::scene::Scene;
 use self::troubles::Trouble;
-
 use crate::deploy::cluster::Cluster;
 
 #[test]

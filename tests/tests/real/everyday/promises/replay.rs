@@ -5,8 +5,8 @@ use std::sync::LazyLock;
 
 use anyhow::{Result, bail, ensure};
 use async_trait::async_trait;
-use configurator_host::modules::{FetchedModule, ModulePolicies, ModuleSource, SourceError};
-use configurator_host::resource::ModuleSpec;
+use configurator_modules::{FetchedModule, ModulePolicies, ModuleSource, SourceError};
+use configurator_resource::ModuleSpec;
 use configurator_tests::guests;
 use configurator_tests::world::StoreLocation;
 use tokio::runtime::{Builder, Runtime};

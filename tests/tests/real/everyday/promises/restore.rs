@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Result, ensure};
-use configurator_host::objects::text;
-use configurator_host::restore::{self, Options, Outcome};
+use configurator_cluster::objects::text;
+use configurator_host::internal::restore::{self, Options, Outcome};
 use kube::api::{Patch, PatchParams};
 use serde_json::{Value, json};
 

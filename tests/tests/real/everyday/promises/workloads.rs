@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Result, ensure};
-use configurator_host::objects::{items, text};
+use configurator_cluster::objects::{items, text};
 use serde_json::{Value, json};
 
 use super::admission::MIRROR;

@@ -1,9 +1,9 @@
 //! A canary, a rollback and a revert without a rehearsal.
 
 use anyhow::Result;
+use configurator_cluster::objects::text;
 use configurator_console::queries::control;
 use configurator_core::request::ObjectRef;
-use configurator_host::objects::text;
 use configurator_host::preview::{PreviewRequest, Subject};
 use kube::api::DeleteParams;
 use serde_json::{Value, json};

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
+use configurator_cluster::objects::{items, text};
 use configurator_console::queries::control;
 use configurator_core::request::ObjectRef;
-use configurator_host::objects::{items, text};
 use configurator_host::preview::{PreviewRequest, Subject};
 use kube::api::{Patch, PatchParams};
 use serde_json::{Value, json};

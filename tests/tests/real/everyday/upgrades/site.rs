@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use async_trait::async_trait;
-use configurator_host::modules::{FetchedModule, ModulePolicies, ModuleSource, SourceError};
-use configurator_host::objects::{api_for, items, text};
-use configurator_host::resource::{self, Configurator, ModuleSpec};
+use configurator_cluster::objects::{api_for, items, text};
 use configurator_host::shards::Sharding;
+use configurator_modules::{FetchedModule, ModulePolicies, ModuleSource, SourceError};
+use configurator_resource::{self as resource, Configurator, ModuleSpec};
 use configurator_tests::configurator::scripted;
 use configurator_tests::guests::{self, digest, variant};
 use configurator_tests::world::{World, apply};

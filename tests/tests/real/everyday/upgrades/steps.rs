@@ -1,8 +1,8 @@
 //! A canary grows in steps, and stops at one that is not ready.
 
 use anyhow::Result;
+use configurator_cluster::objects::text;
 use configurator_console::queries::control;
-use configurator_host::objects::text;
 use kube::api::DeleteParams;
 use serde_json::{Value, json};
 

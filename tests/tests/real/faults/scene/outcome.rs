@@ -5,8 +5,8 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use configurator_host::resource::ClusterConfigurator;
-use configurator_host::sinks::secretstore::SecretStore as _;
+use configurator_resource::ClusterConfigurator;
+use configurator_sinks::secretstore::SecretStore as _;
 use configurator_tests::controlplane::ControlPlane;
 use configurator_tests::polling::Polling;
 use configurator_tests::world::WAIT_TIMEOUT;

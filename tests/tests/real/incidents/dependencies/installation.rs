@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
-use configurator_host::resource::definitions;
+use configurator_resource::definitions;
 use configurator_tests::console::{ConsoleClient, lacks};
 use configurator_tests::controlplane::ControlPlaneOptions;
 use configurator_tests::program::{Program, Running, WAIT_TIMEOUT, until};

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use configurator_host::objects;
+use configurator_cluster::objects;
 use configurator_tests::guests;
 use configurator_tests::program::Program;
 use configurator_tests::world::apply;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use configurator_host::objects::{self, text};
+use configurator_cluster::objects::{self, text};
 use configurator_tests::polling::until;
 use futures::StreamExt as _;
 use kube::api::{Api, DynamicObject, ListParams, Patch, PatchParams};

@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use anyhow::{Result, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use configurator_host::recording::{Backlog, DEFAULT_RECORDINGS_SIZE, Recorder};
+use configurator_host::internal::recording::{Backlog, DEFAULT_RECORDINGS_SIZE};
+use configurator_host::recording::Recorder;
 use tempfile::{NamedTempFile, TempDir};
 use tracing::subscriber::DefaultGuard;
 use tracing_subscriber::filter::{LevelFilter, Targets};

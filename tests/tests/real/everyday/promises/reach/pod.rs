@@ -8,7 +8,7 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::{ExecRequest, Operation};
 use configurator_core::result::SinkResponse;
-use configurator_host::sinks::{Scope, Sink};
+use configurator_sinks::{Scope, Sink};
 
 use crate::everyday::promises::oracles::Promise;
 use crate::everyday::promises::roles::{Access, Roles};

@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use anyhow::Result;
+use configurator_cluster::objects::{api_for, if_exists, text};
 use configurator_core::time::Timestamp;
-use configurator_host::objects::{api_for, if_exists, text};
 use http::{Request, Response};
 use kube::Client;
 use kube::api::{

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use configurator_host::objects::text;
-use configurator_host::restore::{self, Options};
+use configurator_cluster::objects::text;
+use configurator_host::internal::restore::{self, Options};
 use configurator_host::shards::Sharding;
 use configurator_tests::world::{World, apply};
 use kube::api::{DeleteParams, Patch, PatchParams};

@@ -10,7 +10,7 @@ mod writes;
 
 use anyhow::{Result, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use configurator_host::objects::{self, items};
+use configurator_cluster::objects::{self, items};
 use configurator_host::shards::Sharding;
 use configurator_tests::configurator;
 use configurator_tests::world::{World, apply};

@@ -9,7 +9,7 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::Operation;
 use configurator_core::result::{HttpResponse, SinkResponse};
-use configurator_host::sinks::{Scope, Sink};
+use configurator_sinks::{Scope, Sink};
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
 use tokio::time::Instant;

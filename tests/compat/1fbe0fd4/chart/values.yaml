@@ -1,2 +1,0 @@
-color: red
-users: [ann, bob]
