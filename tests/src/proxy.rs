@@ -41,7 +41,7 @@ use crate::controlplane::ConnectionInfo;
 /// The maximum number of bytes forwarded at once.
 const CHUNK: usize = 16 << 10;
 /// A grace period for requests that the client sent before it could read a refusal.
-const IN_FLIGHT_GRACE: Duration = Duration::from_millis(250);
+const IN_FLIGHT_GRACE: Duration = Duration::from_millis(600);
 
 /// A proxy on loopback, with a certificate from the servers' CA. It stops when its last clone is dropped.
 #[derive(Clone)]

@@ -24,7 +24,7 @@ pub(super) fn mask(calls: &mut [RecordedCall]) -> Result<(), ReplaceError> {
     let context = &first.input.context;
     let key = Sha256::new_with_prefix(context.seed.to_be_bytes()).chain_update(&context.run_id);
     let key: [u8; 32] = key.finalize().into();
-    let (mut written, mut received) = (Placeholders::new(key), Placeholders::new(key));
+    let (mut written, mut received) = (Placeholders::masks(key), Placeholders::masks(key));
     for call in &mut *calls {
         for part in parts::of_call_result(&mut call.result) {
             written.learn(&part);

@@ -13,7 +13,8 @@ use sha2::Sha256;
 
 use super::parts::Part;
 use crate::telemetry::redaction::{
-    Finder, MIN_LENGTH, base64_encodings, encodings, is_encoded, is_padding, noted_secrets, trimmed,
+    Finder, MIN_LENGTH, base64_encodings, encodings, inner_secrets, is_encoded, is_padding,
+    noted_secrets, trimmed,
 };
 
 /// The annotation in which `kubectl apply` stores a copy of the object.
@@ -38,6 +39,8 @@ pub struct ReplaceError;
 pub struct Placeholders {
     key: [u8; 32],
     pairs: BTreeMap<String, String>,
+    /// True for masks, which no handler receives. They need not resemble their secrets, so different ones never collide.
+    are_masks: bool,
 }
 
 impl Placeholders {
@@ -47,6 +50,14 @@ impl Placeholders {
         Self {
             key,
             ..Self::default()
+        }
+    }
+
+    /// Creates an empty set of masks.
+    pub(super) fn masks(key: [u8; 32]) -> Self {
+        Self {
+            are_masks: true,
+            ..Self::new(key)
         }
     }
 
@@ -143,13 +154,13 @@ impl Placeholders {
             // Each call of a run holds the same blob.
             Value::String(text) if is_blob(text) && self.pairs.contains_key(text) => {}
             Value::String(text) => {
-                if text.len() >= MIN_LENGTH {
-                    self.add_replacements(encodings(text), encodings(&self.placeholder_for(text)));
-                }
+                self.add_text(text);
                 if trimmed(text).len() < text.len() {
                     self.collect(&trimmed(text).into());
                 } else if let Some(inner) = parse_embedded_json(text) {
                     self.collect(&inner);
+                } else {
+                    inner_secrets(text).for_each(|inner| self.add_text(&inner));
                 }
             }
             Value::Number(number) if number.to_string().len() >= MIN_LENGTH => {
@@ -158,6 +169,16 @@ impl Placeholders {
             Value::Array(items) => items.iter().for_each(|item| self.collect(item)),
             Value::Object(fields) => fields.values().for_each(|field| self.collect(field)),
             Value::Null | Value::Bool(_) | Value::Number(_) => {}
+        }
+    }
+
+    fn add_text(&mut self, text: &str) {
+        if text.len() >= MIN_LENGTH {
+            let placeholder = self.placeholder_for(text);
+            self.add_replacements(encodings(text), encodings(&placeholder));
+            if !is_blob(text) {
+                self.add_replacements(url_encodings(text), url_encodings(&placeholder));
+            }
         }
     }
 
@@ -174,10 +195,21 @@ impl Placeholders {
         }
     }
 
+    fn placeholder_for(&self, secret: &str) -> String {
+        match self.are_masks {
+            true => self.mask_for(secret.as_bytes()),
+            false => self.lookalike_of(secret),
+        }
+    }
+
+    fn mask_for(&self, secret: &[u8]) -> String {
+        format!("masked-{:016x}", self.pseudorandom(secret)(0))
+    }
+
     /// Returns a placeholder with the same length and character classes. JSON stays valid JSON.
     ///
     /// Punctuation stays, so that a handler can still parse a URL or a token. The exception is a secret that is mostly punctuation.
-    fn placeholder_for(&self, secret: &str) -> String {
+    fn lookalike_of(&self, secret: &str) -> String {
         if is_blob(secret) {
             return format!("blob{:016x}", self.pseudorandom(secret.as_bytes())(0));
         }
@@ -221,6 +253,9 @@ impl Placeholders {
     }
 
     fn placeholder_for_bytes(&self, secret: &[u8]) -> Vec<u8> {
+        if self.are_masks {
+            return self.mask_for(secret).into();
+        }
         let pseudorandom = (0..)
             .map(self.pseudorandom(secret))
             .map(|number| number.to_le_bytes()[0]);
@@ -233,7 +268,7 @@ impl Placeholders {
         let mut is_exponent = false;
         let digits = text
             .chars()
-            .zip(self.placeholder_for(&text).chars().collect::<Vec<_>>());
+            .zip(self.lookalike_of(&text).chars().collect::<Vec<_>>());
         digits
             .map(|(original, substitute)| {
                 is_exponent |= original == 'e';
@@ -263,6 +298,9 @@ impl Placeholders {
     fn replace_all(&self, value: &mut Value) {
         match value {
             Value::String(text) => *text = self.placeholder_for(text),
+            Value::Number(number) if self.are_masks => {
+                *value = self.mask_for(number.to_string().as_bytes()).into()
+            }
             Value::Number(number) => {
                 *value = serde_json::from_str(&self.placeholder_for_number(number))
                     .unwrap_or(Value::from(0));
@@ -496,6 +534,30 @@ impl Replacer {
         replaced.extend_from_slice(text.get(end..).unwrap_or_default());
         replaced
     }
+}
+
+/// Returns a text as the usual libraries write it into a URL or a form.
+fn url_encodings(text: &str) -> [String; 5] {
+    let styles = [
+        ("~", "+"),
+        ("*", "+"),
+        ("~", "%20"),
+        ("~/", "%20"),
+        ("~!*'()", "%20"),
+    ];
+    styles.map(|(kept, space)| {
+        String::from_iter(text.bytes().map(|byte| match char::from(byte) {
+            ' ' => space.to_owned(),
+            plain
+                if plain.is_ascii_alphanumeric()
+                    || "-._".contains(plain)
+                    || kept.contains(plain) =>
+            {
+                plain.into()
+            }
+            _ => format!("%{byte:02X}"),
+        }))
+    })
 }
 
 fn is_blob(secret: &str) -> bool {

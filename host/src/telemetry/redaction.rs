@@ -25,6 +25,7 @@ pub(crate) use self::encodings::{base64_encodings, encodings, is_encoded, is_pad
 pub(crate) use self::finder::Finder;
 pub(crate) use self::gate::{Redact, Redacted};
 use self::matcher::{CUT, Matcher, SHORT_TEXT};
+pub(crate) use self::parts::inner_secrets;
 pub(crate) use self::sources::{
     Source, is_container_output, limit_notes, noted_secrets, results_in,
 };

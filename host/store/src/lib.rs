@@ -89,6 +89,7 @@ impl Store {
     ///
     /// # Errors
     /// See [`open`](Self::open).
+    #[cfg(any(test, feature = "testing"))]
     pub(crate) fn open_on(
         name: &Path,
         open: impl Fn() -> std::io::Result<Box<dyn redb::StorageBackend>> + Send + Sync + 'static,

@@ -134,7 +134,7 @@ fn mistakes_fail_the_load_with_their_file_and_line() {
         ("\nimport requests", "a.py:2: ModuleNotFoundError", build),
         ("def f(x):\n if x: import requests", "a.py:2: Module", build),
         ("import unittest", "a.py:1: ModuleNotFoundError", build),
-        ("import ssl", "a.py:1: ModuleNotFoundError", "'_ssl'"),
+        ("import ssl", "a.py:1: Module", "'_ssl' was not found"),
         ("import configurator_sdk.x", "a.py:1: Module", "_sdk.x'"),
         ("open('data.txt')", "a.py:1: FileNotFoundError", build),
         ("import secrets\nsecrets.token_hex()", "a.py:2: ", draw),
@@ -169,6 +169,16 @@ fn top_level_code_gives_every_call_the_same_values() {
     let module = load(&runtime, &[("a.py", &text)]).unwrap();
     let values = |seed| call(&runtime, &module, "a", seed).unwrap();
     assert_eq!(values(1), values(2));
+}
+
+#[test]
+fn gzip_has_the_same_default_level_in_every_release() {
+    let runtime = GuestRuntime::new(crate::options()).unwrap();
+    let text = format!(
+        "{SDK}\nimport gzip\nhandler('a')(lambda _: Output().output(gzip.compress(b'a') == gzip.compress(b'a', 9)))"
+    );
+    let module = load(&runtime, &[("a.py", &text)]).unwrap();
+    assert_eq!(call(&runtime, &module, "a", 1).unwrap(), "true");
 }
 
 #[test]

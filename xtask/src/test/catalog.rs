@@ -80,8 +80,10 @@ impl Catalog {
     ) -> Selection {
         let is_in_area = matcher(&match area {
             None => vec!["*".to_owned()],
-            Some(area) => (self.areas.get(area).cloned())
-                .unwrap_or_else(|| vec![area.to_owned(), format!("{area}::*")]),
+            Some(areas) => Vec::from_iter(areas.split(',').flat_map(|area| {
+                (self.areas.get(area).cloned())
+                    .unwrap_or_else(|| vec![area.to_owned(), format!("{area}::*")])
+            })),
         });
         let matchers = self.needs.iter();
         let matchers = Vec::from_iter(matchers.map(|(need, patterns)| (*need, matcher(patterns))));

@@ -39,7 +39,7 @@ pub struct Test {
     /// Run the full tier: every test, with full counts and a new seed.
     #[arg(long)]
     full: bool,
-    /// Run only one area, or one module of tests such as `sets::kills`. CONTRIBUTING.md lists the areas.
+    /// Run only one area, or one module of tests such as `sets::kills`. Separate several with commas. CONTRIBUTING.md lists the areas.
     area: Option<String>,
 }
 

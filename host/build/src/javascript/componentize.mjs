@@ -27,6 +27,7 @@ const LOG = '(level, message, fields) => host.log(level, __locate(message), fiel
 const PLACE_OF = String.raw`(stack) => __locate(stack).match(/[^\s()]+\.[cm]?[jt]sx?:\d+/g)?.find((place) => !/(sdk|javascript)\/src\//.test(place))`;
 const SDK = 'configurator-sdk';
 const HOST_MODULES = ['configurator:*', 'wasi:*'];
+const RANDOM = 'wasi:random/random@0.2.0';
 const HOST_IMPORT = /^import [^;]*"(?:configurator|wasi):[^"]*";$/gm;
 
 const nodePaths = [await linked(), ...(process.env.NODE_PATH ?? '').split(path.delimiter).filter(Boolean)];
@@ -109,6 +110,7 @@ function adapter(hasBigInts) {
     return edit(edit(outward.plan(output), 'reads', outward.requests), 'outcome', (one) => edit(one, 'val', outcomes[one.tag]));
   };
   return {
+    integer: hasBigInts ? big : Number,
     tryRead: (tryRead) => (hasBigInts ? (reads) => tryRead(outward.requests(reads)) : tryRead),
     handler: (handler) => (hasBigInts ? { describe: () => handler.describe(), handle: (name, input) => handle(handler, name, input) } : handler),
   };
@@ -116,7 +118,7 @@ function adapter(hasBigInts) {
 
 /** Returns a world with only the imports that the code uses, because the component imports all of them. */
 function world() {
-  const imports = ['log', hasReads && 'cached-reads', preloaded.includes(CRYPTO) && 'wasi:random/random@0.2.0'].filter(Boolean);
+  const imports = ['log', hasReads && 'cached-reads', preloaded.includes(CRYPTO) && RANDOM].filter(Boolean);
   const program = isInterpreter ? 'export configurator:interpreter/program@0.1.0;' : '';
   return `world script { ${imports.map((name) => `import ${name};`).join(' ')} export handler; ${program} }`;
 }
@@ -130,8 +132,15 @@ ${preloaded.map((file) => `import ${JSON.stringify(file)};`).join('')}
 ${isInterpreter ? await interpreterEntry() : moduleEntry()}
 ${epilogue}
 `;
-  const { outputFiles } = await build(contents, options);
+  const { outputFiles } = await build(contents, { ...options, plugins: [{ name: 'random', setup: adaptRandom }] });
   return outputFiles[0].text;
+}
+
+/** Puts the adapter between the SDK and the host's random numbers, whose length is a 64-bit integer. */
+function adaptRandom(plugin) {
+  const contents = `import { getRandomBytes as draw } from '${RANDOM}'; export const getRandomBytes = (length) => draw(__adapter.integer(length));`;
+  plugin.onResolve({ filter: /^wasi:random\//, namespace: 'file' }, () => ({ path: 'random', namespace: 'adapter' }));
+  plugin.onLoad({ filter: /./, namespace: 'adapter' }, () => ({ contents }));
 }
 
 function moduleEntry() {
@@ -239,8 +248,6 @@ function hasCoreJs() {
     return false;
   }
 }
-
-/** Returns whether the module's copy of the SDK offers `crypto`. */
 
 /**
  * Rewrites async functions as generators. They then use the SDK's `Promise`, because the engine runs no promise jobs during a call.

@@ -6,6 +6,7 @@ import importlib
 import io
 import os
 import sys
+import traceback
 import zlib
 
 # Modules that common calls import. Compiling one from the archive takes longer than a typical call.
@@ -39,6 +40,8 @@ def preload() -> None:
     """Loads what the standard library would otherwise read during a call. Runs after the author's imports."""
     for name in _PRELOADED:
         importlib.import_module(name)
+    # To explain a missing module, a traceback would search the folders of `sys.path`.
+    vars(traceback)["_find_incompatible_extension_module"] = lambda module_name: None
     zones = _read_zones()
     if zones or "zoneinfo" in sys.modules:
         _serve_zones(zones)

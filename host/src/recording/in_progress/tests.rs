@@ -370,6 +370,51 @@ fn a_computed_value_is_masked_in_every_call_of_the_run_that_writes_it() {
     }
 }
 
+/// Returns the stored form of a call that writes this value into a Secret, and mentions a text in its data.
+fn sealed(value: &str, mention: &str) -> RecordedCall {
+    let input = input(&json!({"form": 0}));
+    let mut output = write_secret(&input);
+    output.data = Some(document(&json!(mention)));
+    if let Operation::Kubernetes(request) = &mut output.requests.resource_requests[0].operation {
+        request.body = Some(document(&json!({"stringData": {"value": value}})));
+    }
+    let mut calls = [RecordedCall {
+        handler: "root".into(),
+        module: None,
+        result: Ok(output),
+        input,
+        results: Vec::new(),
+        has_placeholders: true,
+    }];
+    masks::seal(&mut calls).unwrap();
+    calls[0].clone()
+}
+
+#[test]
+fn a_password_is_masked_apart_from_its_value_and_inside_a_url() {
+    for (value, mention) in [
+        ("postgres://u:hunter22@db/x", "hunter22"),
+        ("USER=a\nPASSWORD=hunter22\n", "hunter22"),
+        ("Bearer 3f9a1c07e2b84d65", "3f9a1c07e2b84d65"),
+        (
+            "Bearer 3f9a1c07e2b84d653f9a1c07e2b84d66",
+            "3f9a1c07e2b84d653f9a1c07e2b84d66",
+        ),
+        ("ab/cd+ef@gh ij", "ab%2Fcd%2Bef%40gh+ij"),
+        ("ab/cd+ef@gh ij", "ab/cd%2Bef%40gh%20ij"),
+    ] {
+        let text = serde_json::to_string(&sealed(value, mention)).unwrap();
+        assert!(!text.contains(mention), "{text}");
+    }
+}
+
+#[test]
+fn short_values_have_different_masks() {
+    let masks =
+        (0..100).map(|number| serde_json::to_string(&sealed(&number.to_string(), "")).unwrap());
+    assert_eq!(BTreeSet::from_iter(masks).len(), 100);
+}
+
 #[test]
 fn an_unmasked_recording_is_masked_when_it_is_read() {
     let folder = tempfile::TempDir::new().unwrap();

@@ -28,6 +28,21 @@ pub(super) fn has_parts(secret: &str) -> bool {
         || random_words(secret).any(|word| word != secret)
 }
 
+/// Returns the passwords and the random words that a handler can parse out of a secret, or has built it from.
+pub(crate) fn inner_secrets(secret: &str) -> impl Iterator<Item = Cow<'_, str>> {
+    let text = if secret.len() <= MAX_TOKEN {
+        secret
+    } else {
+        ""
+    };
+    let lines = text.split(LINE_ENDS).map(trimmed);
+    lines.flat_map(|line| {
+        let tokens = line.split(|character| !is_in_token(character));
+        let long = tokens.filter(|token| token.len() >= MIN_TOKEN && is_odd(token));
+        passwords_of(line).chain(random_words(line).chain(long).map(Cow::from))
+    })
+}
+
 fn has_lines(secret: &str) -> bool {
     trimmed(secret).contains(LINE_ENDS)
 }
@@ -45,7 +60,8 @@ pub(super) fn parts_of(secret: &str, place: Reach) -> Vec<Part<'_>> {
             is_in_key = line.contains("-----BEGIN") && line.ends_with("PRIVATE KEY-----");
         }
         if place <= Reach::Statuses {
-            parts.extend(passwords_of(line).map(Part::Line));
+            let odd = passwords_of(line).filter(|value| is_odd(value));
+            parts.extend(odd.map(Part::Line));
         }
         let counts =
             place == Reach::Messages || is_in_key && !is_boundary || is_list && is_code(line);
@@ -104,7 +120,7 @@ fn passwords_of(line: &str) -> impl Iterator<Item = Cow<'_, str>> {
         .filter_map(|url| Some(url.rsplit_once('@')?.0.split_once(':')?.1));
     (first.into_iter().chain(userinfo).map(Cow::Borrowed))
         .chain(credentials_of(line))
-        .filter(|value| value.len() >= MIN_LENGTH && is_odd(value))
+        .filter(|value| value.len() >= MIN_LENGTH)
 }
 
 /// Returns the value of each setting that names a credential, as in `host=db password=…` or in one line of JSON.

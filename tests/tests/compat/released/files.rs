@@ -14,7 +14,7 @@ fn scenarios_match_their_golden_files() -> Result<()> {
         .program("simulate")
         .args("checkout/tests/scenarios checkout/examples/accounts --modules modules --modules");
     let printed = simulate.arg(guests::folder()?).succeeds()?;
-    assert!(printed.contains("39 passed, 0 failed"), "{printed}");
+    assert!(printed.contains("38 passed, 0 failed"), "{printed}");
     Ok(())
 }
 

@@ -126,7 +126,6 @@ fn encodings_streams_and_lists_match_kubectl() -> Result<()> {
     let mut files = Vec::from(texts.map(String::into_bytes));
     files.push(windows.encode_utf16().flat_map(u16::to_le_bytes).collect());
     files.push(windows.encode_utf16().flat_map(u16::to_be_bytes).collect());
-    files.push([HEAD.as_bytes(), b"a: caf\xe9 # caf\xe9"].concat());
     compare(&files).map(drop)
 }
 

@@ -1,5 +1,6 @@
 """The exports of the component. Importing this module prepares the memory that every instance starts with."""
 
+import gzip
 import importlib
 import pkgutil
 import zoneinfo
@@ -47,7 +48,14 @@ class Program:
             _cached_reads.try_read = try_read
 
 
+def _keep_compression_level() -> None:
+    """Keeps 9 as the default level of gzip. Python 3.15 has lowered it, which would change members when the host is upgraded."""
+    for function in (gzip.compress, gzip.open, gzip.GzipFile.__init__):
+        function.__defaults__ = tuple(9 if value == 6 else value for value in function.__defaults__ or ())
+
+
 def _prepare() -> None:
+    _keep_compression_level()
     exports.handler.guest(Handler)
     exports.program.guest(Program)
     randomness.install()
