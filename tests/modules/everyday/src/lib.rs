@@ -8,10 +8,12 @@ use configurator_sdk::{
 
 use crate::account::{account, close, listing, login, look, make, retire, rewrite};
 use crate::app::{app, farewell};
+use crate::database::{database, drop_record};
 use crate::site::Site;
 
 mod account;
 mod app;
+mod database;
 mod reach;
 mod site;
 
@@ -20,6 +22,8 @@ configurator_sdk::module! {
         reconciler!(reconcile),
         reconciler!(app),
         reconciler!(farewell),
+        reconciler!(database),
+        reconciler!(drop_record),
         reconciler!(account),
         reconciler!(close),
         reconciler!(retire),

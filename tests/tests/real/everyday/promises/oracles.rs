@@ -88,6 +88,8 @@ pub enum Promise {
     NoJobIsCutOff,
     /// An owner that asks for a last backup at the time of its deletion gets one.
     LastBackupRunsOnce,
+    /// A claim, a key or an outside record vanishes only if the user has said so.
+    DataStays,
 }
 
 /// Checks what must hold at every moment.

@@ -4,8 +4,10 @@
 //! excuses are the rows of "After an interruption" in `docs/explanation/guarantees.md`.
 
 mod history;
+mod hosts;
 mod kubernetes;
 mod play;
+mod tokens;
 
 use anyhow::Result;
 

@@ -1,28 +1,23 @@
 //! One play of a history, with the promises that hold whether or not it is disturbed.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use configurator_cluster::objects::text;
-use configurator_host::internal::restore::{self, Options};
-use configurator_host::shards::Sharding;
-use configurator_tests::world::{World, apply};
+use configurator_tests::world::apply;
 use kube::api::{DeleteParams, Patch, PatchParams};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::history::{Act, History, Interruption, PERIODS, Step};
-use super::kubernetes::Kubernetes;
-use crate::backup::Backup;
+use super::hosts::{GRACE, Hosts};
 use crate::everyday::promises::always::check_records;
 use crate::everyday::promises::journal::Journal;
 use crate::everyday::promises::oracles::{Promise, condition};
-use crate::everyday::promises::replay::EverydayModule;
 use crate::everyday::promises::workloads::{JOB, OBJECT_SET};
 use crate::everyday::promises::{SITE, definition};
-use crate::everyday::stage::{Stage, object};
+use crate::everyday::stage::object;
 use crate::everyday::{CONFIGURATOR, DEPLOYMENT};
 use crate::sets::scene::CONFIG_MAP;
 
@@ -34,8 +29,6 @@ const STEP: u64 = 300;
 const ACTS: u64 = 37;
 const END: u64 = 137;
 const LOOK: u64 = 327;
-/// The time for which the records of missing things stay.
-const GRACE: Duration = Duration::from_secs(60);
 
 /// What the user has asked of one App.
 struct App {
@@ -50,12 +43,9 @@ pub struct Snapshot(BTreeMap<String, Value>);
 
 pub struct Play<'a> {
     history: &'a History,
-    stage: Stage,
-    kubernetes: Arc<Kubernetes>,
+    hosts: Hosts,
     journal: Journal,
     start: Instant,
-    host: Option<World>,
-    started_hosts: usize,
     schedule: usize,
     apps: BTreeMap<usize, App>,
     /// The uids of all Apps and Configurators that have existed.
@@ -71,23 +61,19 @@ impl<'a> Play<'a> {
         journal: Journal,
     ) -> Result<BTreeMap<usize, Snapshot>> {
         let start = Instant::now();
-        let mut stage = Stage::open(None, &format!("seed-{seed}")).await?;
-        stage.use_cluster_store();
+        let configurator = history.operator.configurator(PERIODS[0]);
         let mut play = Self {
-            kubernetes: Kubernetes::new(stage.client.clone(), journal.clone()),
-            host: None,
-            started_hosts: 0,
+            hosts: Hosts::open(seed, configurator, history.has_shards, journal.clone()).await?,
             schedule: 0,
             apps: BTreeMap::new(),
             uids: BTreeSet::new(),
             history,
-            stage,
             journal,
             start,
         };
-        apply(&play.stage.client, &definition()).await?;
-        play.install().await?;
-        play.start_host().await?;
+        apply(&play.hosts.stage.client, &definition()).await?;
+        play.hosts.install().await?;
+        play.hosts.start().await?;
         let (mut snapshots, mut is_interrupted) = (BTreeMap::new(), false);
         for (number, step) in history.steps.iter().enumerate() {
             let (begins, ends) = (
@@ -113,7 +99,7 @@ impl<'a> Play<'a> {
     async fn step(&mut self, start: u64, step: &Step) -> Result<()> {
         self.pass_until(start + ACTS - 9).await?;
         if let Some(interruption) = step.begins {
-            self.begin(interruption).await?;
+            self.hosts.begin(interruption).await?;
         }
         self.pass_until(start + ACTS).await?;
         for (app, act) in &step.acts {
@@ -123,11 +109,11 @@ impl<'a> Play<'a> {
         if let Some(Interruption::Kill(milliseconds)) = step.begins {
             self.pass_until(start + ACTS + milliseconds / 1000).await?;
             tokio::time::sleep(Duration::from_millis(milliseconds % 1000)).await;
-            self.end_host(true).await?;
+            self.hosts.stop(true).await?;
         }
         self.pass_until(start + END).await?;
         if let Some(interruption) = step.ends {
-            self.end(interruption).await?;
+            self.hosts.end(interruption).await?;
         }
         self.pass_until(start + LOOK).await
     }
@@ -136,137 +122,13 @@ impl<'a> Play<'a> {
         let end = self.start + Duration::from_secs(second);
         while Instant::now() < end {
             tokio::time::sleep_until(end.min(Instant::now() + Duration::from_secs(1))).await;
-            self.kubernetes.work(self.stage.now()).await?;
+            self.hosts.kubernetes.work(self.hosts.stage.now()).await?;
         }
         Ok(())
-    }
-
-    async fn install(&self) -> Result<()> {
-        apply(
-            &self.stage.client,
-            &self.history.operator.configurator(PERIODS[self.schedule]),
-        )
-        .await
-    }
-
-    async fn start_host(&mut self) -> Result<()> {
-        self.started_hosts += 1;
-        let sharding = Sharding {
-            shards: 1,
-            lease: Duration::from_secs(40),
-            ..Sharding::new("default", &format!("host-{}", self.started_hosts))
-        };
-        let client = self.kubernetes.client_of_hosts();
-        let mut servers = self.stage.servers.clone();
-        // An outage of the API is one of the cluster store too.
-        self.stage.servers.cluster = client.clone().into();
-        self.stage.servers = self.stage.servers.clone().with_cluster_store("default");
-        let host = self.stage.start_host(|builder| {
-            let builder = builder.modules(EverydayModule).incarnation(1);
-            (if self.history.has_shards {
-                builder.sharding(sharding)
-            } else {
-                builder
-            })
-            .partition_grace(GRACE)
-            .state_retention(GRACE)
-        });
-        self.host = Some(host.await?);
-        std::mem::swap(&mut self.stage.servers, &mut servers);
-        Ok(())
-    }
-
-    async fn end_host(&mut self, is_killed: bool) -> Result<()> {
-        self.journal.note("the host ends".into());
-        match self.host.take() {
-            Some(host) if is_killed => host.kill().await,
-            Some(host) => host.stop().await,
-            None => Ok(()),
-        }
-    }
-
-    async fn suspend(&self, is_suspended: bool) -> Result<()> {
-        let patch = Patch::Merge(json!({"spec": {"suspend": is_suspended}}));
-        let configurators = self.kubernetes.api(CONFIGURATOR, "");
-        configurators
-            .patch("apps", &PatchParams::apply("operations"), &patch)
-            .await?;
-        Ok(())
-    }
-
-    async fn begin(&mut self, interruption: Interruption) -> Result<()> {
-        self.journal.note(format!("{interruption:?} begins"));
-        match interruption {
-            Interruption::Stop => self.end_host(false).await?,
-            Interruption::Suspension => self.suspend(true).await?,
-            Interruption::Outage => self.kubernetes.state().is_down = true,
-            Interruption::Uninstall => {
-                self.kubernetes
-                    .api(CONFIGURATOR, "")
-                    .delete("apps", &DeleteParams::background())
-                    .await?;
-            }
-            Interruption::Kill(_) | Interruption::HandOver | Interruption::Restore(_) => {}
-        }
-        Ok(())
-    }
-
-    async fn end(&mut self, interruption: Interruption) -> Result<()> {
-        self.journal.note(format!("{interruption:?} ends"));
-        match interruption {
-            Interruption::Stop | Interruption::Kill(_) => self.start_host().await?,
-            Interruption::Suspension => self.suspend(false).await?,
-            Interruption::Outage => self.kubernetes.state().is_down = false,
-            Interruption::Uninstall => {
-                let left = self.kubernetes.list(CONFIGURATOR).await?;
-                ensure!(
-                    left.is_empty(),
-                    "the uninstall hangs: {}",
-                    left[0]["status"]
-                );
-                self.install().await?;
-            }
-            Interruption::HandOver => {
-                let old = self.host.take();
-                self.start_host().await?;
-                crate::everyday::pass(5).await;
-                if let Some(old) = old {
-                    old.stop().await?;
-                }
-            }
-            Interruption::Restore(has_managers) => self.restore(has_managers).await?,
-        }
-        Ok(())
-    }
-
-    async fn restore(&mut self, has_managers: bool) -> Result<()> {
-        self.end_host(true).await?;
-        let mut backup = Backup::take(&self.stage.client).await?;
-        if !has_managers {
-            backup.forget_managers();
-        }
-        self.stage.replace_api(self.started_hosts).await?;
-        self.stage.use_cluster_store();
-        self.kubernetes.state().client = self.stage.client.clone();
-        for item in &backup.0 {
-            item.restore(&self.stage.client).await?;
-        }
-        self.kubernetes.notice_restored().await?;
-        let servers = self.stage.servers.clone();
-        let report = restore::carry_over(
-            &self.stage.client,
-            servers.config,
-            servers.secrets,
-            &Options::default(),
-        )
-        .await?;
-        self.journal
-            .note(format!("carried over: {:?}", report.objects));
-        self.start_host().await
     }
 
     async fn act(&mut self, number: usize, act: Act, now: u64) -> Result<()> {
-        let (name, client) = (format!("app-{number}"), self.stage.client.clone());
+        let (name, client) = (format!("app-{number}"), self.hosts.stage.client.clone());
         let in_namespace = |kind, mut fields: Value| {
             fields["metadata"]["namespace"] = json!(name);
             object(kind, &name, fields)
@@ -301,9 +163,12 @@ impl<'a> Play<'a> {
             Act::SetDeadline => json!({"spec": {"wakeAt": now + 860}}),
             Act::ChangeSchedule => {
                 self.schedule = 1 - self.schedule;
+                self.hosts.configurator =
+                    self.history.operator.configurator(PERIODS[self.schedule]);
                 let cron = format!("@every {}s", PERIODS[self.schedule]);
                 let patch = Patch::Merge(json!({"spec": {"watch": {"schedule": {"cron": cron}}}}));
-                self.kubernetes
+                self.hosts
+                    .kubernetes
                     .api(CONFIGURATOR, "")
                     .patch("apps", &PatchParams::apply("scheduling"), &patch)
                     .await?;
@@ -318,12 +183,12 @@ impl<'a> Play<'a> {
         json_patch::merge(&mut app.object, &patch);
         apply(&client, &app.object).await?;
         let api = match act {
-            Act::Delete => self.kubernetes.api(SITE, &name),
-            Act::DeleteNamespace => self.kubernetes.api(NAMESPACE, ""),
+            Act::Delete => self.hosts.kubernetes.api(SITE, &name),
+            Act::DeleteNamespace => self.hosts.kubernetes.api(NAMESPACE, ""),
             _ => return Ok(()),
         };
         app.end = Some(act);
-        self.kubernetes.state().deleted.insert(name.clone());
+        self.hosts.kubernetes.state().deleted.insert(name.clone());
         api.delete(&name, &DeleteParams::background()).await?;
         Ok(())
     }
@@ -341,7 +206,7 @@ impl<'a> Play<'a> {
             CONFIG_MAP,
             CONFIGURATOR,
         ] {
-            for found in self.kubernetes.list(kind).await? {
+            for found in self.hosts.kubernetes.list(kind).await? {
                 let (namespace, name) = (
                     text(&found, "/metadata/namespace"),
                     text(&found, "/metadata/name"),
@@ -406,7 +271,7 @@ impl<'a> Play<'a> {
             self.act(number, Act::NewImage, now).await?;
         }
         let period = PERIODS[self.schedule];
-        let to_tick = period - (self.stage.now().as_millis() / 1000).cast_unsigned() % period;
+        let to_tick = period - (self.hosts.stage.now().as_millis() / 1000).cast_unsigned() % period;
         self.pass_until(now + to_tick + period + 250).await?;
         let snapshot = self.look(true).await?;
         for (name, facts) in snapshot
@@ -422,14 +287,14 @@ impl<'a> Play<'a> {
         self.check_deletions().await?;
         // A host looks for the records of missing Configurators when it starts, and again after their retention.
         for _ in 0..2 {
-            self.end_host(false).await?;
-            self.start_host().await?;
+            self.hosts.stop(false).await?;
+            self.hosts.start().await?;
             tokio::time::sleep(GRACE + Duration::from_secs(30)).await;
         }
-        self.end_host(true).await?;
+        self.hosts.stop(true).await?;
         let mut gone = self.uids.clone();
         for kind in [SITE, CONFIGURATOR] {
-            for found in self.kubernetes.list(kind).await? {
+            for found in self.hosts.kubernetes.list(kind).await? {
                 gone.remove(text(&found, "/metadata/uid"));
             }
         }
@@ -438,7 +303,7 @@ impl<'a> Play<'a> {
             .iter()
             .filter(|(_, app)| app.end == Some(Act::DeleteNamespace));
         gone.extend(namespaces.map(|(number, _)| format!("app-{number}")));
-        if let Err(error) = check_records(&*self.stage.servers.config, &gone).await {
+        if let Err(error) = check_records(&*self.hosts.stage.servers.config, &gone).await {
             (self.journal).check(Promise::NoRecordOutlives, false, || format!("{error:#}"));
         }
         Ok(snapshot)
@@ -449,7 +314,8 @@ impl<'a> Play<'a> {
             let name = format!("app-{number}");
             let count = |resource: &str, namespace: &str, name: &str| {
                 let key = (resource.to_owned(), (namespace.to_owned(), name.to_owned()));
-                self.kubernetes
+                self.hosts
+                    .kubernetes
                     .state()
                     .creations
                     .get(&key)
@@ -462,7 +328,12 @@ impl<'a> Play<'a> {
             let is_kept = app.object["spec"]["isStateless"] != true
                 && (app.object["spec"]["keepData"] == true
                     || app.object["metadata"]["labels"]["keep"] == "true");
-            let claim = self.kubernetes.api(CLAIM, &name).get_opt(&name).await?;
+            let claim = self
+                .hosts
+                .kubernetes
+                .api(CLAIM, &name)
+                .get_opt(&name)
+                .await?;
             self.journal.check(
                 Promise::KeptClaimStays,
                 claim.is_some() || !(has_claim && is_kept),
@@ -477,12 +348,14 @@ impl<'a> Play<'a> {
                 || format!("{name} has had {backups}"),
             );
             let has_note = self
+                .hosts
                 .kubernetes
                 .api(CONFIG_MAP, "default")
                 .get_opt(&name)
                 .await?
                 .is_some();
             let is_gone = self
+                .hosts
                 .kubernetes
                 .api(SITE, &name)
                 .get_opt(&name)
