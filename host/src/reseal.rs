@@ -173,6 +173,7 @@ impl Reviewer<'_> {
         for object in list(&api, ListParams::default()).await? {
             let key = key_of(&object);
             match serde_json::to_value(object).and_then(serde_json::from_value::<ObjectSet>) {
+                Ok(object_set) if object_set.is_witness() => {}
                 Ok(object_set) => drop(object_sets.insert(key, object_set)),
                 Err(error) => self.report(
                     &key.to_string(),

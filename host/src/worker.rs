@@ -36,9 +36,8 @@ use std::time::Duration;
 
 use configurator_core::ceiling::Ceiling;
 use configurator_core::configurator::{Configurator, DeletionDetection};
-use configurator_core::parking::Server;
 use configurator_core::queue::{Queue, Ticket};
-use configurator_core::request::{ObjectRef, SinkName};
+use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use configurator_tasks::{TaskKind, Tasks};
 use futures::future::BoxFuture;
@@ -126,6 +125,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
     let stop = parts.tasks.drain_token().child_token();
     let configurator = parts.configurator.clone();
     let resource = parts.context.resource.clone();
+    let context = parts.context.clone();
     let cache = parts.context.cache.clone();
     let sets = parts.context.sets.clone();
     let latest_retry = parts.context.effects.retry.clone();
@@ -176,6 +176,7 @@ pub fn start(parts: WorkerParts) -> WorkerHandle {
     WorkerHandle {
         configurator,
         resource,
+        context,
         cache,
         sets,
         latest_retry,
@@ -331,17 +332,9 @@ impl Worker {
     fn on_availability(&mut self) {
         let before = self.parked();
         let unavailable = self.signals.unavailable();
-        let api = Server::main(SinkName::Kubernetes);
-        let is_blind =
-            unavailable.contains_key(&api) || self.queue.unavailable().contains_key(&api);
         let now = self.now();
         let actions = self.queue.set_unavailable(unavailable, now);
         let parked = self.parked();
-        if let Some(sets) = &self.parts.context.sets
-            && (is_blind || !before.is_empty())
-        {
-            sets.continuity.retain(|_| false);
-        }
         self.failures
             .retain_refusals(|sink| parked.contains_key(sink) || !before.contains_key(sink));
         self.execute(actions);

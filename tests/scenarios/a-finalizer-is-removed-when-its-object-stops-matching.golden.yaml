@@ -15,6 +15,12 @@ runs:
   - succeeded
   objects:
   - Added default/web
+- calls: []
+  chain: deletion
+  ends:
+  - succeeded
+  objects:
+  - Deleted default/web
 - calls:
   - attempt: 1
     phase: clean

@@ -1,4 +1,4 @@
-description: An object that stops matching is cleaned up and released, even if no host saw the change
+description: An object that stops matching is cleaned up and released at its deletion, even if no host saw the change
 configurator:
   apiVersion: configurator.dev/v1alpha1
   kind: ClusterConfigurator

@@ -78,7 +78,7 @@ pub struct StoreLocation {
 /// Returns whether a key belongs to a last good revision, which has a Configurator's spec and modules, and nothing about a run.
 #[must_use]
 pub fn is_revision_key(key: &str) -> bool {
-    key.ends_with("/revision/last") || key.starts_with("modules/")
+    key.ends_with("/revision/last") || key.ends_with("/ledger/kind") || key.starts_with("modules/")
 }
 
 /// Returns the keys below a prefix with their values, except those of last good revisions.

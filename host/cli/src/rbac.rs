@@ -263,7 +263,7 @@ async fn permissions(
         permissions.grant_object_secrets(&configurator, &watched);
         permissions.grant_marks(&configurator, &watched);
         permissions.grant_cache(&configurator);
-        permissions.grant_pod_causes(&configurator);
+        permissions.grant_workloads(&configurator);
         permissions.grant_default_containers(&configurator);
         permissions.grant_exec(&configurator, Some(&args.namespace));
         permissions.grant_watch(&configurator, &watched, !args.no_statuses);

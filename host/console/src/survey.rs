@@ -55,7 +55,7 @@ impl Survey {
             }
         }
         let mut sets = Problems::default();
-        for set in reader.set_pages().await.values() {
+        for set in (reader.set_pages().await.values()).filter(|set| !set.is_witness()) {
             sets.add_set(set, reader.now);
         }
         for (subject, finding) in sets.iter() {

@@ -537,6 +537,18 @@ pub fn host_of(url: &str) -> Option<String> {
     is_named.then(|| host.to_owned())
 }
 
+/// Returns whether a host, or a pattern of hosts, names only Services of this namespace. `SERVICE.NAMESPACE` could also be a public name,
+/// so it counts only with a port, or if the request `is_plain` HTTP.
+#[must_use]
+pub fn is_service_in(host: &str, namespace: &str, is_plain: bool) -> bool {
+    let (name, port) = host.split_once(':').unwrap_or((host, ""));
+    match Vec::from_iter(name.split('.'))[..] {
+        [_, found] => found == namespace && (is_plain || !port.is_empty()),
+        [_, found, "svc", ..] | [_, _, found, "svc", ..] => found == namespace,
+        _ => false,
+    }
+}
+
 fn matches_any(patterns: &[String], text: &str) -> bool {
     patterns.iter().any(|pattern| glob::matches(pattern, text))
 }

@@ -130,7 +130,7 @@ pub struct Findings {
     pub failed: BTreeSet<String>,
     /// The names of the HTTP writes that get the answer of an earlier success.
     pub replayed: BTreeSet<String>,
-    /// The names of a cleanup's requests whose credential has vanished with the namespace.
+    /// The names of a cleanup's requests whose server goes with the object's namespace.
     pub skipped: BTreeSet<String>,
     /// True if the host has removed a credential from an answer.
     pub is_redacted: bool,

@@ -7,6 +7,7 @@
 
 pub mod containers;
 mod contradiction;
+pub mod data;
 pub mod deletion;
 pub mod entry;
 mod explain;

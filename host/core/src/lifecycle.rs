@@ -33,6 +33,8 @@ pub struct ObjectRecord<P: Parts> {
     pub ledger: Option<LedgerEntry>,
     /// The state of the Configurator's finalizer.
     pub finalizer: FinalizerState,
+    /// What the host has found out about the object's cleanup.
+    pub cleanup: CleanupState,
     /// The hash of the object's identity mark.
     pub mark: Option<NonZeroU64>,
     /// True if the Configurator's entries in `managedFields` have another version than the watched one.
@@ -92,6 +94,18 @@ impl FinalizerState {
         is_due: false,
         is_doubted: false,
     };
+}
+
+/// The state of an object's cleanup.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum CleanupState {
+    /// The cleanup has not ended, or not begun.
+    #[default]
+    Open,
+    /// The object still exists outside the watch, so its cleanup waits for its deletion.
+    Untended,
+    /// The phases have succeeded.
+    Done,
 }
 
 /// The facts about the set of one owner.
@@ -196,6 +210,8 @@ pub enum Ending<I> {
     Undelivered(I),
     /// The host removes this entry of the ledger, then the other stored records, and then its finalizer.
     AllRecords(Option<LedgerEntry>),
+    /// The object keeps its finalizer or its entry, and the host waits for its deletion.
+    Untended,
     /// The host removes the stored state of the machine and the idempotency records.
     StoredState,
 }
@@ -218,6 +234,7 @@ impl<P: Parts> ObjectRecord<P> {
             handles,
             mut ledger,
             mut finalizer,
+            cleanup,
             mark,
             has_stale_managers: _,
             set,
@@ -235,6 +252,17 @@ impl<P: Parts> ObjectRecord<P> {
         let (mut remains, mut endings) = (Self::default(), Vec::new());
         match occasion {
             Occasion::HandOver | Occasion::Restore => endings.push(Ending::Failure),
+            Occasion::Deletion if cleanup == CleanupState::Untended => {
+                finalizer = FinalizerState::default();
+                if name == Name::Own {
+                    finalizer.is_placed = uses_finalizer;
+                } else {
+                    endings.push(Ending::Untended);
+                    remains.cleanup = cleanup;
+                }
+                (remains.ledger, remains.finalizer) = (ledger, finalizer);
+                remains.set.is_orphaning = set.is_orphaning;
+            }
             Occasion::Deletion if set.is_cleaned => {
                 endings.push(Ending::AllRecords(ledger.take()));
                 remains.retrying = retrying.filter(|_| finalizer.is_releasing);
@@ -246,7 +274,7 @@ impl<P: Parts> ObjectRecord<P> {
                     // An object whose release keeps failing must stay in the status between the attempts.
                     remains.retrying = retrying.filter(|_| finalizer.is_releasing);
                     finalizer = FinalizerState::RELEASING;
-                    remains.finalizer = finalizer;
+                    (remains.finalizer, remains.cleanup) = (finalizer, cleanup);
                     // An owner that is only deselected keeps its members, and may be deleted later.
                     remains.set.is_orphaning = set.is_orphaning;
                     remains.set.has_ended = set.has_ended;
@@ -268,6 +296,7 @@ impl<P: Parts> ObjectRecord<P> {
                 handles,
                 ledger,
                 finalizer,
+                cleanup,
                 mark,
                 set,
                 attempt,
@@ -291,6 +320,21 @@ impl<P: Parts> ObjectRecord<P> {
         (remains, endings)
     }
 
+    /// Returns whether the object has, or has had, the finalizer or an entry in the ledger.
+    #[must_use]
+    pub fn is_claimed(&self) -> bool {
+        let FinalizerState {
+            is_placed,
+            is_lost,
+            is_releasing,
+            is_due,
+            is_doubted: _,
+        } = self.finalizer;
+        self.ledger.is_some()
+            || self.cleanup == CleanupState::Untended
+            || [is_placed, is_lost, is_releasing, is_due].contains(&true)
+    }
+
     /// Returns whether the record says nothing, so that the host need not keep it.
     #[must_use]
     pub fn is_blank(&self) -> bool {
@@ -306,6 +350,7 @@ impl<P: Parts> ObjectRecord<P> {
                     is_due: false,
                     is_doubted: false,
                 },
+                cleanup: CleanupState::Open | CleanupState::Done,
                 mark: None,
                 has_stale_managers: false,
                 set: SetFacts {
@@ -334,6 +379,7 @@ impl<P: Parts> Default for ObjectRecord<P> {
             handles: Handles::default(),
             ledger: None,
             finalizer: FinalizerState::default(),
+            cleanup: CleanupState::Open,
             mark: None,
             has_stale_managers: false,
             set: SetFacts::default(),

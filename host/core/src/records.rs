@@ -242,7 +242,7 @@ impl Family {
             },
             Self::Retained => Row {
                 key: "NAMESPACE/…",
-                content: "a retained member, and beside them the sets that `Keep` has left and the past of schedules",
+                content: "a retained member, and beside them the data that each owner has left, the claimed objects and sets that `Keep` has left and the past of schedules",
                 ..LASTING
             },
             Self::Partitions => Row {

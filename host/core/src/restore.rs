@@ -229,6 +229,14 @@ pub fn annotation(ObjectRef { namespace, name }: &ObjectRef) -> String {
     }
 }
 
+const CLAIM_DOMAIN: &str = "claimed.configurator.dev/";
+
+/// Returns the name of the annotation that takes the place of the finalizer while this Configurator is uninstalled. Its value is the uid.
+#[must_use]
+pub fn claim_annotation(configurator: &ObjectRef) -> String {
+    annotation(configurator).replace(DOMAIN, CLAIM_DOMAIN)
+}
+
 /// Removes the marks of all Configurators from metadata, so that they start no run and no handler copies them to a workload.
 /// Also removes Velero's labels if the object was carried over for this Configurator.
 pub fn hide_marks(metadata: &mut Value, configurator: &ObjectRef) {
@@ -240,7 +248,9 @@ pub fn hide_marks(metadata: &mut Value, configurator: &ObjectRef) {
             [RESTORE_LABEL, BACKUP_LABEL].contains(&name)
         });
     }
-    hide(metadata, "annotations", |name| name.contains(DOMAIN));
+    hide(metadata, "annotations", |name| {
+        name.contains(DOMAIN) || name.contains(CLAIM_DOMAIN)
+    });
 }
 
 fn hide(metadata: &mut Value, field: &str, is_hidden: impl Fn(&str) -> bool) {

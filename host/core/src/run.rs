@@ -192,7 +192,8 @@ pub struct Run {
     origins: BTreeMap<String, RunOrigin>,
     reads: names::Reads,
     member_reads: member_reads::MemberReads,
-    inquiry: Option<inquiry::Inquiry>,
+    is_inquiry: bool,
+    missed_reads: BTreeSet<String>,
     outside: Box<outside::Outside>,
 }
 
@@ -207,6 +208,15 @@ impl Run {
         let mut run = Self::new(start, id, now);
         let step = run.enter();
         (run, step)
+    }
+
+    /// Starts a cleanup again with the state that the server has of its one object.
+    pub fn start_with(&mut self, object: Document, now: Timestamp) -> Step {
+        if let [member] = &mut self.members[..] {
+            member.object = object;
+        }
+        self.entered_at = now;
+        self.enter()
     }
 
     fn new(start: RunStart, id: String, now: Timestamp) -> Self {
@@ -258,7 +268,8 @@ impl Run {
             origins: BTreeMap::new(),
             reads: names::Reads::default(),
             member_reads: member_reads::MemberReads::default(),
-            inquiry: None,
+            is_inquiry: false,
+            missed_reads: BTreeSet::new(),
             outside: Box::default(),
         }
     }

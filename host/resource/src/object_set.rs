@@ -185,6 +185,14 @@ pub enum OnDeleteSpec {
     OnlyUnderWipeOut,
 }
 
+impl ObjectSet {
+    /// Returns whether this is no inventory, but the empty ObjectSet that shows whether its owner's deletion orphans the members.
+    #[must_use]
+    pub const fn is_witness(&self) -> bool {
+        self.spec.owner.uid.is_empty()
+    }
+}
+
 impl MemberSpec {
     /// Returns the key of the member.
     #[must_use]
@@ -218,7 +226,8 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 #[serde(rename_all = "camelCase")]
 pub struct ObjectSetStatus {
     /// The state of the set: Progressing, Ready, Failed, Unconfirmed, Suspended, Drifted, Untended, Deleting or Kept. Unconfirmed means that a
-    /// prune needs your confirmation. Kept means that the termination policy blocks the deletion.
+    /// prune needs your confirmation. Kept means that the termination policy blocks the deletion. Witness marks an empty ObjectSet
+    /// from which the host learns of a deletion with `--cascade=orphan`.
     #[serde(default)]
     pub state: String,
     /// The owner, as `Kind namespace/name`.

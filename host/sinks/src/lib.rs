@@ -85,6 +85,8 @@ pub struct Scope {
     pub request_name: String,
     /// The object for which the host sends the request, as `namespace/name`.
     pub object: String,
+    /// True if the request belongs to the deletion of that object.
+    pub is_cleanup: bool,
     /// The run's attempt number, starting at 1.
     pub attempt: u32,
     /// Identifies the effect of an HTTP request, as its `Idempotency-Key`. Empty for a request without one.

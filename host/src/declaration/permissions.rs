@@ -14,6 +14,7 @@ use std::fmt;
 
 use configurator_core::capability::KubernetesRule;
 use configurator_core::configurator::{Configurator, DeletionDetection, StateLocation};
+use configurator_core::graph::data::is_custom;
 use configurator_core::request::{KubernetesVerb, ObjectRef};
 use configurator_resource as resource;
 use configurator_resource::command::Command;
@@ -450,9 +451,15 @@ impl Permissions {
         }
     }
 
-    /// Grants what the host needs to tell why a workload of a set is not ready, and whether its old Pods have ended. The host also works
-    /// without it.
-    pub fn grant_pod_causes(&mut self, configurator: &Configurator) {
+    /// Grants what the host needs to tell why a workload of a set is not ready, whether its old Pods have ended, and to keep the claims
+    /// of a StatefulSet.
+    pub fn grant_workloads(&mut self, configurator: &Configurator) {
+        // The Pods of a custom member may use these.
+        let has_inputs = configurator.capabilities.kubernetes.iter().any(|rule| {
+            rule.verbs.contains(&KubernetesVerb::Apply)
+                && (rule.resources.iter())
+                    .any(|it| matches!(&**it, "configmaps" | "secrets" | "serviceaccounts"))
+        });
         let rules = configurator
             .capabilities
             .kubernetes
@@ -476,7 +483,18 @@ impl Permissions {
                 "statefulsets",
             ]);
             let needs_events = needs_pods || has(&["pods"]);
+            let needs_pods =
+                needs_pods || has_inputs && rule.api_groups.iter().any(|group| is_custom(group));
             for scope in Self::default().scopes("", "", &rule.namespaces) {
+                if has(&["statefulsets"]) {
+                    self.grant(
+                        &scope,
+                        "",
+                        "persistentvolumeclaims",
+                        &[],
+                        &["get", "list", "patch"],
+                    );
+                }
                 for (resource, _) in [("pods", needs_pods), ("events", needs_events)]
                     .iter()
                     .filter(|(_, is_needed)| *is_needed)

@@ -8,7 +8,7 @@
 //! 1. A run places the finalizer before its first effect, or before it reconciles a desired set (`run/driver.rs`). This sets `is_placed`,
 //!    so later runs send no request. A watch event that shows the finalizer sets it too.
 //! 2. Someone deletes the object. The worker sees the deletion timestamp and the finalizer, sets `is_due`, and queues the cleanup. An
-//!    object that stops matching `spec.watch` gets a cleanup too.
+//!    object that stops matching `spec.watch` keeps the finalizer until it is deleted.
 //! 3. When the cleanup has ended, the state becomes `is_releasing`. `worker/cleanup.rs` removes the host's records of the object, and then
 //!    releases the finalizer. If the release fails, the worker tries again.
 //!
@@ -54,12 +54,12 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::lifecycle::FinalizerState;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore;
-use configurator_resource::key_of;
+use configurator_resource::{SetsDeletionSpec, key_of};
 use kube::api::{ApiResource, ObjectMeta, Patch, PatchParams};
 use kube::{Client, ResourceExt};
 use parking_lot::Mutex;
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::cache::ReadCache;
 use crate::records::part::Part;
@@ -77,6 +77,10 @@ pub struct Finalizer {
     manager: String,
     /// The annotation with the identity mark, which comes and goes with the finalizer.
     annotation: String,
+    /// The annotation that takes the place of the finalizer while the Configurator is uninstalled.
+    pub(crate) claim_mark: String,
+    /// True if a release leaves that annotation on a live object.
+    keeps_claims: bool,
     cache: ReadCache,
     states: Part<FinalizerState>,
     /// The highest resource version at which the host released an object. A watch event for any object at this version or earlier may be
@@ -112,6 +116,17 @@ struct ObservedObject {
     metadata: ObjectMeta,
 }
 
+/// Returns whether a Configurator is being deleted, and a successor must clean up after its objects.
+pub(crate) fn keeps_claims(resource: &configurator_resource::Configurator) -> bool {
+    let deletion = &resource.spec.deletion;
+    resource.metadata.deletion_timestamp.is_some()
+        && !deletion.phases.is_empty()
+        && matches!(
+            deletion.sets,
+            SetsDeletionSpec::Keep | SetsDeletionSpec::Block
+        )
+}
+
 fn version_of(metadata: &ObjectMeta) -> Option<u64> {
     metadata.resource_version.as_deref()?.parse().ok()
 }
@@ -134,9 +149,19 @@ impl Finalizer {
             name: finalizer_name(configurator),
             annotation: restore::annotation(configurator),
             manager: configurator_core::field_manager::of_requests(configurator),
+            claim_mark: restore::claim_annotation(configurator),
+            keeps_claims: false,
             cache: ReadCache::default(),
             states: Part::detached(),
             released: Mutex::default(),
+        }
+    }
+
+    /// Marks the objects that the deletion of this Configurator releases, so that its successor claims them again.
+    pub(crate) fn for_resource(self, resource: &configurator_resource::Configurator) -> Self {
+        Self {
+            keeps_claims: keeps_claims(resource),
+            ..self
         }
     }
 
@@ -357,7 +382,7 @@ impl Finalizer {
         is_wanted: impl Fn(&ObjectMeta) -> bool,
     ) -> Result<Vec<(ObjectRef, String)>, Fault> {
         let api = objects::api_for(self.client.clone(), &self.resource, &self.namespace);
-        let holders = super::holders::list(&api, |object| {
+        let holders = super::holders::list(&api, super::holders::HOLDERS, |object| {
             let mut finalizers = object.finalizers.iter().flatten();
             finalizers.any(|name| *name == self.name) && is_wanted(object)
         })
@@ -385,7 +410,7 @@ impl Finalizer {
             });
         }
         let api = objects::api_for(self.client.clone(), &self.resource, &key.namespace);
-        let mut last_conflict = None;
+        let (mut last_conflict, mut may_mark) = (None, self.keeps_claims);
         for _ in 0..MAX_ATTEMPTS {
             let observed = observed.take().map(|observed| observed.metadata);
             let observed = observed.filter(|observed| {
@@ -418,10 +443,25 @@ impl Finalizer {
                 "resourceVersion": metadata.resource_version,
                 "finalizers": finalizers,
             }});
-            if (mark.is_some() || ends_mark)
-                && let Some(serde_json::Value::Object(metadata)) = patch.get_mut("metadata")
-            {
-                metadata.insert("annotations".to_owned(), json!({&self.annotation: mark}));
+            let is_held = finalizers.contains(&self.name);
+            let claim =
+                (may_mark && !is_held && metadata.deletion_timestamp.is_none()).then_some(uid);
+            let has_claim =
+                (metadata.annotations.iter()).any(|all| all.contains_key(&self.claim_mark));
+            for (name, value, is_due) in [
+                (&self.annotation, mark, mark.is_some() || ends_mark),
+                (
+                    &self.claim_mark,
+                    claim,
+                    claim.is_some() || has_claim && is_held,
+                ),
+            ] {
+                if is_due
+                    && let Some(metadata) = patch.get_mut("metadata").and_then(Value::as_object_mut)
+                {
+                    let annotations = metadata.entry("annotations").or_insert_with(|| json!({}));
+                    (annotations.as_object_mut()).map(|all| all.insert(name.clone(), json!(value)));
+                }
             }
             let params = PatchParams {
                 field_manager: Some(self.manager.clone()),
@@ -445,7 +485,7 @@ impl Finalizer {
                     return Ok(ChangeOutcome {
                         version: version_of(&changed.metadata),
                         is_changed: true,
-                        is_held: finalizers.contains(&self.name),
+                        is_held,
                     });
                 }
                 Ok(None) => {
@@ -456,6 +496,12 @@ impl Finalizer {
                         || is_uid_mismatch(status) =>
                 {
                     last_conflict = Some(status.message.clone())
+                }
+                // An admission policy may allow the finalizer, and forbid the annotation.
+                Err(kube::Error::Api(status))
+                    if claim.is_some() && matches!(status.code, 400 | 403 | 422) =>
+                {
+                    may_mark = false
                 }
                 Err(error) => return Err(fault_of("patching the finalizers", true, &error)),
             }

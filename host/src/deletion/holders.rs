@@ -69,9 +69,13 @@ pub(crate) async fn find_kind(
     }
 }
 
+/// The description of a list of holders in a fault.
+pub(crate) const HOLDERS: &str = "listing objects with the finalizer";
+
 /// Lists the metadata of the objects that `is_wanted` accepts.
 pub(crate) async fn list(
     api: &Api<DynamicObject>,
+    description: &str,
     is_wanted: impl Fn(&ObjectMeta) -> bool,
 ) -> Result<Vec<PartialObjectMeta<DynamicObject>>, Fault> {
     let mut found = Vec::new();
@@ -80,7 +84,7 @@ pub(crate) async fn list(
         let page = api
             .list_metadata(&params)
             .await
-            .map_err(|error| fault_of("listing objects with the finalizer", false, &error))?;
+            .map_err(|error| fault_of(description, false, &error))?;
         next = objects::next_page(params, &page.metadata);
         for mut object in page
             .items
@@ -178,6 +182,7 @@ impl Holder {
             };
             for object in list(
                 &objects::api_for(client.clone(), &resource, namespace),
+                HOLDERS,
                 is_holder,
             )
             .await?
@@ -214,6 +219,20 @@ impl Holder {
         self.object
             .as_ref()
             .is_none_or(|(_, object)| object.deletion_timestamp.is_some())
+    }
+
+    /// Returns the uid of the object, or `None` if it is gone.
+    pub(crate) fn uid(&self) -> Option<&str> {
+        self.object.as_ref()?.1.uid.as_deref()
+    }
+
+    /// Returns whether the object's set has requests of `pre-terminate`, and has not begun or finished those that it has sent.
+    pub(crate) fn awaits_pre_terminate(&self) -> bool {
+        self.object.is_some()
+            && self.pages.iter().any(|ObjectSet { spec, .. }| {
+                !spec.pre_terminate.is_empty()
+                    && (spec.sent.is_empty() || spec.sent.iter().any(|sent| !sent.ready))
+            })
     }
 
     /// Returns whether the object has an inventory.

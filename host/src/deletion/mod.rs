@@ -2,6 +2,7 @@
 
 pub mod finalizer;
 pub mod holders;
+mod ledger_succession;
 pub(crate) mod partitions;
 mod retained;
 pub(crate) mod sweep;

@@ -485,6 +485,7 @@ pub(crate) fn scope_for(run: &Run, object: Option<&RunMember>, request_name: &st
         object: object
             .map(|member| member.key.to_string())
             .unwrap_or_default(),
+        is_cleanup: run.chain() == configurator_core::run::Chain::Deletion,
         attempt: run.failures().saturating_add(1),
         idempotency_key: String::new(),
         timeout: None,

@@ -259,8 +259,6 @@ impl<'a> Runner<'a> {
         if self.loaded.has_other_module {
             self.journal.approximate_from_now(Approximation::Module);
         }
-        // A plan assumes no interruption, which could only retain more.
-        self.sets.continuity.follow(owner.uid());
         let start = self.start(owner)?;
         self.check_restored(owner).await?;
         if configurator.suspend {

@@ -42,6 +42,9 @@ pub struct Recording {
     /// True if the recorder has masked the values that the handlers write into secrets. Otherwise, the reader masks them as far as it can.
     #[serde(default)]
     pub is_masked: bool,
+    /// The length of each secret that a handler has both received and computed, by its mask. A replay finds such a secret by these.
+    #[serde(default, skip_serializing_if = "std::collections::BTreeMap::is_empty")]
+    pub computed: std::collections::BTreeMap<String, usize>,
 }
 
 /// A handler call and the results of its requests.

@@ -356,7 +356,11 @@ impl<M: Send + 'static> EndedRecording<M> {
         if has_secret_names(&self.replacer, &mut self.recording.calls) {
             return Err(ReplaceError);
         }
-        masks::seal(&mut self.recording.calls)
+        let Recording {
+            calls, computed, ..
+        } = &mut self.recording;
+        *computed = masks::find_computed(calls, &self.replacer);
+        masks::seal(calls, computed)
     }
 }
 

@@ -8,6 +8,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use configurator_core::document::Document;
 use hmac::{Hmac, KeyInit as _, Mac as _};
+use percent_encoding::percent_decode_str;
 use serde_json::{Map, Number, Value, json};
 use sha2::Sha256;
 
@@ -160,7 +161,17 @@ impl Placeholders {
                 } else if let Some(inner) = parse_embedded_json(text) {
                     self.collect(&inner);
                 } else {
-                    inner_secrets(text).for_each(|inner| self.add_text(&inner));
+                    for inner in inner_secrets(text).chain(basic_password(text).map(Into::into)) {
+                        self.add_text(&inner);
+                        // The password of a URL or a form is escaped there.
+                        for escaped in [inner.to_string(), inner.replace('+', " ")] {
+                            self.add_text(
+                                &percent_decode_str(&escaped)
+                                    .decode_utf8()
+                                    .unwrap_or_default(),
+                            );
+                        }
+                    }
                 }
             }
             Value::Number(number) if number.to_string().len() >= MIN_LENGTH => {
@@ -172,12 +183,26 @@ impl Placeholders {
         }
     }
 
-    fn add_text(&mut self, text: &str) {
+    pub(super) fn add_text(&mut self, text: &str) {
         if text.len() >= MIN_LENGTH {
             let placeholder = self.placeholder_for(text);
-            self.add_replacements(encodings(text), encodings(&placeholder));
+            let mut forms = Vec::from_iter(
+                (encodings(text).into_iter().zip(encodings(&placeholder)))
+                    .map(|(form, other)| (form.to_string(), other.to_string())),
+            );
             if !is_blob(text) {
-                self.add_replacements(url_encodings(text), url_encodings(&placeholder));
+                forms.extend(
+                    url_encodings(text)
+                        .into_iter()
+                        .zip(url_encodings(&placeholder)),
+                );
+            }
+            for (form, mut other) in forms {
+                // A replay must notice a missing escape, although a mask needs none.
+                if self.are_masks && form != text && other == placeholder {
+                    other = self.mask_for(form.as_bytes());
+                }
+                self.pairs.entry(form).or_insert(other);
             }
         }
     }
@@ -202,7 +227,7 @@ impl Placeholders {
         }
     }
 
-    fn mask_for(&self, secret: &[u8]) -> String {
+    pub(super) fn mask_for(&self, secret: &[u8]) -> String {
         format!("masked-{:016x}", self.pseudorandom(secret)(0))
     }
 
@@ -433,6 +458,15 @@ impl Replacer {
         self.placeholders.pseudorandom(&seed.to_be_bytes())(0) >> 11
     }
 
+    /// Returns the secrets in a text.
+    pub(super) fn secrets_in(&self, text: &str) -> Vec<String> {
+        let mut found = Vec::new();
+        (self.finder).find(text.as_bytes(), |_, range| {
+            found.extend(text.get(range).map(str::to_owned))
+        });
+        found
+    }
+
     /// Returns whether the text contains a secret.
     #[must_use]
     pub fn has_secret(&self, text: impl AsRef<[u8]>) -> bool {
@@ -558,6 +592,15 @@ fn url_encodings(text: &str) -> [String; 5] {
             _ => format!("%{byte:02X}"),
         }))
     })
+}
+
+/// Returns the password in the base64 of `USER:PASSWORD`, as in the login of a registry.
+fn basic_password(text: &str) -> Option<String> {
+    let pair = String::from_utf8(STANDARD.decode(text).ok()?).ok()?;
+    let (_, password) = pair
+        .split_once(':')
+        .filter(|_| !pair.contains(char::is_control))?;
+    Some(password.to_owned())
 }
 
 fn is_blob(secret: &str) -> bool {

@@ -182,6 +182,7 @@ impl Recorder {
             calls: Vec::new(),
             end: String::new(),
             is_masked: true,
+            computed: Default::default(),
         };
         let mut in_progress = RecordingInProgress::new(self.clone(), self.key, recording);
         in_progress.learn(secrets);

@@ -120,7 +120,8 @@ impl Recording {
             })
             .map_err(|error| failed(format!("it is not a recording: {error}")))?;
         if !recording.is_masked {
-            masks::mask(&mut recording.calls).map_err(|error| failed(error.to_string()))?;
+            masks::mask(&mut recording.calls, &recording.computed)
+                .map_err(|error| failed(error.to_string()))?;
         }
         Ok(recording)
     }
@@ -171,10 +172,10 @@ impl Recording {
             };
         }
         let masked = if self.is_masked {
-            masks::seal(&mut calls)
+            masks::seal(&mut calls, &self.computed)
         } else {
             masks::add_digests(&mut calls);
-            masks::mask(&mut calls)
+            masks::mask(&mut calls, &self.computed)
         };
         let mut replayed = ReplayOutcome::default();
         for (index, (recorded, call)) in self.calls.iter().zip(calls).enumerate() {

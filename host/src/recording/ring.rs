@@ -239,6 +239,7 @@ mod tests {
             calls: Vec::new(),
             end: "succeeded".into(),
             is_masked: true,
+            computed: Default::default(),
         };
         let text = format!("{:1000}", serde_json::to_string(&recording).unwrap());
         let entry = IndexEntry::of(&recording, format!("c/{second}.json").into(), 1_000);

@@ -27,8 +27,8 @@ const PREFIX: &str = Family::Ledger.prefix();
 /// The ledger of one Configurator.
 #[derive(Clone)]
 pub struct Ledger {
-    store: Arc<dyn ConfigStore>,
-    prefix: String,
+    pub(crate) store: Arc<dyn ConfigStore>,
+    pub(crate) prefix: String,
     /// The records that this host knows of.
     recorded: Part<Option<LedgerEntry>>,
     /// The records whose removal is pending. Each counts for as long as its [`EndedRecord`] exists.

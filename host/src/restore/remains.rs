@@ -52,6 +52,10 @@ impl Restore<'_> {
         {
             for page in listed.items {
                 let (key, value) = (page.key(), page.to_value());
+                // A witness has no owner in its spec, and the host replaces a restored one.
+                if text(&value, "/spec/owner/uid").is_empty() {
+                    continue;
+                }
                 let [(configurator, has_configurator), (mut owner, has_owner)] =
                     ["configurator", "owner"].map(|part| {
                         let field = |name| text(&value, &format!("/spec/{part}/{name}")).to_owned();

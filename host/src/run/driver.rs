@@ -11,12 +11,14 @@ mod publishing;
 mod released;
 mod requests;
 mod secrets;
+mod untended;
 
 use std::pin::pin;
 use std::sync::Arc;
 
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::handler::WatchEvent;
+use configurator_core::lifecycle::CleanupState;
 use configurator_core::plan::{Failure, Plan, PlannedAction, PlannedStep};
 use configurator_core::request::ObjectRef;
 use configurator_core::result::RequestResult;
@@ -209,21 +211,22 @@ impl Driver {
                 }
             }
         }
+        if self.is_cleanup() && matches!(step, Step::Call(_)) {
+            match Box::pin(self.check_deletion()).await {
+                Ok(other) => step = other.unwrap_or(step),
+                Err(fault) => {
+                    self.recording = None;
+                    let reaction = fault.kind.reaction();
+                    step = Step::Finish(self.run.restart(host_failure(fault, reaction)));
+                }
+            }
+        }
         if self.context.sets.is_some()
             && let Err(fault) = Box::pin(
                 self.context
                     .take_back_set(&self.run, self.permit.as_deref()),
             )
             .await
-        {
-            self.recording = None;
-            let reaction = fault.kind.reaction();
-            step = Step::Finish(self.run.restart(host_failure(fault, reaction)));
-        }
-        if self.run.chain() == Chain::Deletion
-            && self.run.configurator().deletion.is_handled()
-            && let Some(set_run) = self.set_run()
-            && let Err(fault) = Box::pin(set_run.store_orphaning()).await
         {
             self.recording = None;
             let reaction = fault.kind.reaction();
@@ -477,13 +480,21 @@ impl Performer for Driver {
     }
 
     fn replace_run(&mut self, run: Run) -> Run {
-        // The phases of a cleanup are over, so neither run needs what the other has stored or paused.
+        // The phases of a cleanup have not begun or are over, so neither run needs what the other has read.
         self.effects = RunEffects::default();
         self.open_call.end();
         std::mem::replace(&mut self.run, run)
     }
 
     fn before_step(&mut self, step: &Step) {
+        if self.is_cleanup()
+            && matches!(step, Step::DeleteMembers | Step::Finish(Finish::Succeeded))
+        {
+            self.set_cleanup_state(|state| match state {
+                CleanupState::Open => CleanupState::Done,
+                state => state,
+            });
+        }
         match step {
             Step::Call(_) => {}
             Step::Execute(plan) if !plan.steps.iter().any(PlannedStep::is_effect) => {}

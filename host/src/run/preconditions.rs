@@ -20,11 +20,9 @@ use super::driver::{PausedWork, RunContext, RunReport};
 use super::progress::{HELD_BY_OTHERS, Progress};
 use crate::records::ledger::Ledger;
 use crate::shards::Permit;
+use crate::telemetry::cleanup_events::CLEANUP_SKIPPED;
 use crate::telemetry::events::{HostEvent, Subject};
 use crate::telemetry::redaction::Redacted;
-
-/// The reason of the Event about a cleanup that the host has given up.
-pub(crate) const CLEANUP_SKIPPED: &str = "CleanupSkipped";
 
 /// The longest time between two looks at a predecessor on another host.
 const MAX_WAIT: Duration = Duration::from_secs(10);
@@ -50,8 +48,8 @@ enum Obstacle {
     PendingCleanup(String),
     /// The successor with this uid has begun.
     Superseded(String),
-    /// The object has left the selection, and has had its cleanup. Only its set keeps its finalizer.
-    CleanedUp,
+    /// The host has never claimed the deleted object, so there is nothing to clean up.
+    Unclaimed,
     /// The object is being deleted, and only the finalizers of other clients hold it.
     TooLate,
     Fault(Fault),
@@ -71,7 +69,8 @@ pub(crate) struct Preconditions {
     pub(crate) namesakes: Vec<Option<Namesakes>>,
     /// The predecessors that the worker knows. The check removes those that are done.
     pub(crate) predecessors: Arc<Mutex<BTreeSet<(ObjectRef, String)>>>,
-    /// True for the cleanup of an object that may only have left the selection.
+    pub(crate) is_cleanup: bool,
+    /// True for the cleanup of a machine that may only have left the selection of a ledger.
     pub(crate) may_be_deselected: bool,
     /// True for a normal run of an object that is being deleted without the finalizer, so that no cleanup would undo its effects.
     pub(crate) is_too_late: bool,
@@ -80,11 +79,23 @@ pub(crate) struct Preconditions {
     pub(crate) permit: Option<Arc<Permit>>,
 }
 
+/// Returns whether no watch of this worker has shown an object, so that an edit of the Configurator may have deselected it.
+pub(super) fn follows_edit(configurator: &Configurator, member: &RunMember) -> bool {
+    configurator.generation > 1 && member.is_stub()
+}
+
 /// Returns the status message of an object whose predecessor has this uid.
 pub(crate) fn awaits_cleanup(predecessor: &str) -> String {
     format!(
         "the object waits for the cleanup of the deleted object with its name (uid {predecessor})"
     )
+}
+
+impl RunContext {
+    /// Returns whether this host knows that an object needs its cleanup.
+    pub(crate) fn is_claimed(&self, uid: &str) -> bool {
+        self.objects.update(uid, |record| record.is_claimed()) == Some(true)
+    }
 }
 
 impl Preconditions {
@@ -112,10 +123,12 @@ impl Preconditions {
         if self.is_too_late {
             return Err(Obstacle::TooLate);
         }
+        if self.is_cleanup {
+            self.check_claim(member).await?;
+        }
         self.restore_finalizer(member).await?;
-        if self.may_be_deselected {
+        if self.may_be_deselected && !follows_edit(&self.configurator, member) {
             self.end_machine(member).await?;
-            self.check_untended(member).await?;
         }
         if self.context.has_stale_managers(&member.uid) {
             let renewing =
@@ -185,16 +198,15 @@ impl Preconditions {
         machine.store.records().record_cleanup(uid, fences).await
     }
 
-    /// Keeps each listing from repeating the cleanup of an owner that no longer matches.
-    async fn check_untended(&self, RunMember { key, uid, .. }: &RunMember) -> Result<(), Obstacle> {
-        if let (Some(sets), None) = (&self.context.sets, self.configurator.teardown())
-            && sets.is_untended(key, uid).await?
-            && let Some(owner) = self.context.read_watched(key, uid).await?
-            && owner.metadata.deletion_timestamp.is_none()
-        {
-            return Err(Obstacle::CleanedUp);
-        }
-        Ok(())
+    /// Keeps a cleanup from undoing what another object has set up.
+    async fn check_claim(&self, RunMember { key, uid, .. }: &RunMember) -> Result<(), Obstacle> {
+        let is_claimed = match (&self.context.ledger, &self.context.sets) {
+            _ if self.context.is_claimed(uid) => true,
+            (Some(ledger), _) if ledger.find(uid).await?.is_some() => true,
+            (_, Some(sets)) => sets.has_inventory(key, uid).await?,
+            _ => false,
+        };
+        is_claimed.then_some(()).ok_or(Obstacle::Unclaimed)
     }
 
     async fn record(&self, ledger: &Ledger, member: &RunMember) -> Result<(), Fault> {
@@ -241,7 +253,8 @@ impl Preconditions {
                 finish
             }
             _ if self.members.len() > 1 => {
-                let fault = not_sent("an object of the batch has a namesake".to_owned());
+                let fault =
+                    not_sent("an object of the batch has a namesake, or no claim".to_owned());
                 let failure = host_failure(fault, Reaction::Restart);
                 Finish::Split { failure }
             }
@@ -255,7 +268,7 @@ impl Preconditions {
                 }
                 finish
             }
-            Obstacle::CleanedUp => Finish::Succeeded,
+            Obstacle::Unclaimed => Finish::Succeeded,
             Obstacle::TooLate => {
                 let progress = Progress::Waiting(HELD_BY_OTHERS.to_owned());
                 self.report(member, &Redacted::outside_run(progress)).await;

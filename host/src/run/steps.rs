@@ -7,11 +7,11 @@ use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::plan::{Failure, Plan};
 use configurator_core::run::inquiry::{Answer, Silence};
 use configurator_core::run::{
-    Call, Finish, Pause, Run, RunMember, SetOutcome, SetRequest, Step, host_failure,
+    Call, Chain, Finish, Pause, Run, RunMember, SetOutcome, SetRequest, Step, host_failure,
 };
 use configurator_core::time::Timestamp;
 
-use crate::sets::{AnsweredReads, Deleting, MissedMember, Reply, SetRun};
+use crate::sets::{AnsweredReads, Deleting, MissedMember, Moment, Reply, SetRun};
 
 /// The number of times that one attempt of a deletion asks about an object that keeps changing, and the pause after that.
 const MAX_INQUIRIES: usize = 4;
@@ -19,6 +19,17 @@ const INQUIRY_PAUSE: Duration = Duration::from_secs(5);
 
 /// Executes steps until the performer ends the run. Boxes the futures of sets, so that other runs do not copy them.
 pub(crate) async fn run_steps<P: Performer>(performer: &mut P, mut step: Step) -> P::End {
+    if matches!(step, Step::Call(_))
+        && performer.run().chain() == Chain::Deletion
+        && performer.run().configurator().deletion.is_handled()
+        && performer.set_run().is_some()
+    {
+        match Box::pin(delete_members(performer, Moment::BeforeCleanup)).await {
+            ControlFlow::Continue(SetOutcome::Ready(_)) => {}
+            ControlFlow::Continue(outcome) => step = performer.on_set(outcome),
+            ControlFlow::Break(end) => return end,
+        }
+    }
     loop {
         step = checked(performer, step).await;
         performer.before_step(&step);
@@ -29,10 +40,12 @@ pub(crate) async fn run_steps<P: Performer>(performer: &mut P, mut step: Step) -
                 let outcome = Box::pin(performer.reconcile(&request)).await;
                 Next::Continue(performer.on_set(outcome))
             }
-            Step::DeleteMembers => match Box::pin(delete_members(performer)).await {
-                ControlFlow::Continue(outcome) => Next::Continue(performer.on_set(outcome)),
-                ControlFlow::Break(end) => Next::Break(end),
-            },
+            Step::DeleteMembers => {
+                match Box::pin(delete_members(performer, Moment::AfterCleanup)).await {
+                    ControlFlow::Continue(outcome) => Next::Continue(performer.on_set(outcome)),
+                    ControlFlow::Break(end) => Next::Break(end),
+                }
+            }
             Step::Pause(pause) => performer.pause(pause).await,
             Step::Finish(finish) => return performer.finish(finish).await,
         };
@@ -111,11 +124,14 @@ async fn checked<P: Performer>(performer: &mut P, step: Step) -> Step {
 }
 
 /// Deletes the set of a deleted object. Asks the handler first if that set may be outdated.
-async fn delete_members<P: Performer>(performer: &mut P) -> ControlFlow<P::End, SetOutcome> {
+async fn delete_members<P: Performer>(
+    performer: &mut P,
+    moment: Moment,
+) -> ControlFlow<P::End, SetOutcome> {
     let mut reply = None;
     for _ in 0..MAX_INQUIRIES {
         let deleting = match performer.set_run() {
-            Some(set_run) => set_run.delete_members(reply.take()).await,
+            Some(set_run) => set_run.delete_members(moment, reply.take()).await,
             None => Deleting::Ended(SetOutcome::Failed(no_sets_failure())),
         };
         let question = match deleting {
@@ -123,7 +139,7 @@ async fn delete_members<P: Performer>(performer: &mut P) -> ControlFlow<P::End, 
             Deleting::Asks(question) => *question,
         };
         let set = match Box::pin(inquire(performer, question.owner.clone())).await? {
-            Answer::Set(request, revision) => Ok((request, revision)),
+            Answer::Set(request, missed) => Ok((request, missed)),
             Answer::None(silence) => Err(silence),
             Answer::Outage(_) if !question.is_needed => Err(Silence::NoSet),
             Answer::Outage(failure) => return ControlFlow::Continue(SetOutcome::Failed(failure)),

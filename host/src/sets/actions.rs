@@ -14,6 +14,7 @@ use configurator_core::desired::replacement::Purpose;
 use configurator_core::desired::{DesiredEntry, OnConflict, helm_marks};
 use configurator_core::document::Document;
 use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::graph::data::Holding;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{MemberOwner, Presence};
 use configurator_core::graph::plan::Action;
@@ -29,6 +30,7 @@ use tracing::Instrument as _;
 use super::containers::Survivors;
 use super::context::SetContext;
 use super::events::SetEvents;
+use super::farewell::Farewell;
 use super::inventory::kept::is_unmarked;
 use super::inventory::receipts::Receipt;
 use super::kinds::{KindName, ServedKind, ServedKinds};
@@ -41,6 +43,7 @@ use super::release::Release;
 use super::requests::{MemberRequests, Target};
 use super::snapshot::{ReadSource, generation};
 use super::stores::{Stores, if_found};
+use super::surroundings::Surroundings;
 use super::watched_kinds::WatchedKind;
 use crate::effects::executor::Executor;
 use crate::effects::executor::scope_for;
@@ -66,6 +69,8 @@ pub(super) struct MemberActions<'a> {
     pub(super) stores: &'a Stores,
     pub(super) events: SetEvents<'a>,
     pub(super) cache: Option<&'a MemberCache>,
+    pub(super) surroundings: &'a Surroundings,
+    pub(super) is_preview: bool,
     /// If set, the observation of a member fails while no watch or listing can keep it current.
     pub(super) watcher: Option<&'a Sets>,
 }
@@ -112,6 +117,7 @@ pub(super) enum PreparedStep {
         is_marked_for_pruning: bool,
         /// True if a mark of Helm can keep the member.
         is_of_release: bool,
+        farewell: Option<Box<Farewell>>,
     },
     Release(Release),
 }
@@ -146,8 +152,10 @@ pub(super) enum ActionOutcome {
     NoKind,
     /// The API has stopped serving the version of the entry. Another version may serve the member.
     NoVersion,
-    /// The member is a container that must stay. The string gives the reason.
+    /// The member must stay. The string gives the reason.
     Kept(String),
+    /// The deletion waits for another controller. The string gives the reason.
+    Waits(String),
     /// The member is a container whose deletion needs a confirmation.
     Held(configurator_core::graph::containers::Hold),
     /// The server refused an update, and the host may replace the member. The string is the Pod template for the receipt.
@@ -181,18 +189,7 @@ impl PreparedAction {
             Action::Apply { entry: index, uid } => {
                 let desired = desired?;
                 let (_, entry) = desired.entry(*index)?;
-                let prepared = Box::new(Entry {
-                    desired: desired.checked.clone(),
-                    index: *index,
-                    nonce: member?.nonce.clone(),
-                    digest: entry.digest.clone(),
-                    set: live.id.clone(),
-                    object_set: live.stored.object_set.clone(),
-                    receipt: live.stored.receipts.get(&member?.nonce),
-                    key: desired.key.clone(),
-                    has_completed: live.has_completed(key),
-                    configurator: live.stored.configurator.clone(),
-                });
+                let prepared = Box::new(Entry::of(live, key)?);
                 match uid {
                     None => PreparedStep::Create(prepared),
                     Some(uid) => PreparedStep::Update {
@@ -206,16 +203,25 @@ impl PreparedAction {
                 }
             }
             Action::Mark(..) => PreparedStep::Mark(live.stored.version),
-            Action::Delete(_, uid) => PreparedStep::Delete {
-                uid: uid.clone(),
-                purpose: match goal {
-                    Goal::Desired(..) if desired?.entry_of(key).is_some() => Purpose::Replacement,
-                    Goal::Desired(policy, ..) | Goal::Empty(policy, _) => Purpose::Removal(policy),
-                },
-                is_marked_for_pruning,
-                is_of_release: live.seen.get(key).is_some_and(|seen| seen.is_of_release),
-            },
+            Action::Delete(_, uid) => {
+                let (purpose, farewell) = match goal {
+                    Goal::Desired(..) if desired?.entry_of(key).is_some() => {
+                        (Purpose::Replacement, None)
+                    }
+                    Goal::Desired(policy, ..) | Goal::Empty(policy, _) => {
+                        (Purpose::Removal, live.farewell(key, policy))
+                    }
+                };
+                PreparedStep::Delete {
+                    uid: uid.clone(),
+                    purpose,
+                    is_marked_for_pruning,
+                    is_of_release: live.seen.get(key).is_some_and(|seen| seen.is_of_release),
+                    farewell,
+                }
+            }
             Action::Release(..) => PreparedStep::Release(match goal {
+                _ if live.kept_keys.contains(key) => Release::WithData,
                 Goal::Desired(..) => Release::Dropped,
                 Goal::Empty(..) if live.has_copy => Release::Kept,
                 Goal::Empty(..) => Release::Final,
@@ -275,6 +281,8 @@ impl<'a> MemberActions<'a> {
             stores: &context.sets.stores,
             events: SetEvents::new(context),
             cache: context.sets.cache.as_ref(),
+            surroundings: &context.sets.surroundings,
+            is_preview: context.journal.is_some(),
             watcher: None,
         }
     }
@@ -307,7 +315,12 @@ impl<'a> MemberActions<'a> {
                 match prepared.step {
                     // The copy of the inventory protects the containers, but not from an earlier release.
                     PreparedStep::Release(Release::Kept) if !key.is_volume() => {}
-                    PreparedStep::Release(_) => Box::pin(self.record_retained(key)).await?,
+                    PreparedStep::Release(release) => {
+                        Box::pin(self.record_retained(key)).await?;
+                        if release != Release::Kept && Holding::of(key).needs_keys() {
+                            Box::pin(self.record_left(key)).await?;
+                        }
+                    }
                     _ if prepared.returns_from == Some(Release::Dropped) => {
                         Box::pin(self.forget_retained(key)).await?
                     }
@@ -426,6 +439,7 @@ impl<'a> MemberActions<'a> {
                 purpose,
                 is_marked_for_pruning,
                 is_of_release,
+                farewell,
             } => {
                 // The version of a marked member is a precondition, so only the others can have a mark that the host has not seen.
                 if *is_of_release
@@ -434,7 +448,12 @@ impl<'a> MemberActions<'a> {
                 {
                     return Ok(outcome);
                 }
-                self.check_removal(member, *purpose).await?;
+                if let Some(farewell) = farewell
+                    && let Some(outcome) =
+                        Box::pin(self.bid_farewell((member, uid), prepared, farewell)).await?
+                {
+                    return Ok(outcome);
+                }
                 let version = prepared.version.filter(|_| *is_marked_for_pruning);
                 let version = version.map(|version| version.to_string());
                 let operation = requests.delete(member, uid, version.as_deref(), *purpose)?;
@@ -476,7 +495,7 @@ impl<'a> MemberActions<'a> {
         match purpose {
             Purpose::Replacement if is_kept && member.0.is_volume() => Err(Fault::new(
                 FaultKind::ResourceGeneric,
-                "it has helm.sh/resource-policy=keep, so the host does not recreate it; revert the change, or delete it yourself",
+                "it has helm.sh/resource-policy=keep, so the host does not recreate it; revert the change, or give the object another name",
             )),
             Purpose::Replacement => Ok(None),
             _ => Ok(is_kept.then_some(outcome)),
@@ -646,6 +665,27 @@ impl<'a> MemberActions<'a> {
 }
 
 impl Entry {
+    /// Returns `None` if the set lacks the entry or the member.
+    pub(super) fn of(live: &LiveSet, key: &MemberKey) -> Option<Self> {
+        let (desired, member) = (
+            live.desired.as_ref()?,
+            live.members.get(key)?.member.as_ref()?,
+        );
+        let index = *desired.by_key.get(key)?;
+        Some(Self {
+            desired: desired.checked.clone(),
+            index,
+            nonce: member.nonce.clone(),
+            digest: desired.entry(index)?.1.digest.clone(),
+            set: live.id.clone(),
+            object_set: live.stored.object_set.clone(),
+            receipt: live.stored.receipts.get(&member.nonce),
+            key: desired.key.clone(),
+            has_completed: live.has_completed(key),
+            configurator: live.stored.configurator.clone(),
+        })
+    }
+
     pub(super) fn declared(&self) -> Option<&DesiredEntry> {
         self.desired.set.entries.get(self.index)
     }

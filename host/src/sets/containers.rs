@@ -15,7 +15,6 @@ use configurator_core::graph::containers::{
     Contents, Facts, Hold, Occasion, Survivor, Verdict, confirmation, decide,
 };
 use configurator_core::graph::deletion::TerminationPolicy;
-use configurator_core::graph::entry::OnDelete;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::layers::Write;
 use configurator_core::records::Family;
@@ -119,11 +118,12 @@ impl MemberActions<'_> {
 
     /// Forgets a retained member that its set is about to take back.
     pub(super) async fn forget_retained(self, key: &MemberKey) -> Result<(), Fault> {
-        let (write, fences) = (
-            Write::Delete(record_of(key)),
-            Permit::fences_of(self.permit),
-        );
-        self.stores.config.write(vec![write], fences).await
+        let writes = [record_of(key), self.left_record(key)].map(Write::Delete);
+        (self
+            .stores
+            .config
+            .write(writes.into(), Permit::fences_of(self.permit)))
+        .await
     }
 
     /// Returns the outcome that takes the place of a container's deletion, or `None` if the host may delete it.
@@ -153,7 +153,8 @@ impl MemberActions<'_> {
         // Read the other sets first, because a set records a retained member before it drops that member.
         let others = self.members_of_other_sets(&extent).await?;
         let mut facts = Facts {
-            is_namespace: matches!(extent, Extent::Namespace(_)),
+            is_hurried: (self.run.members().iter())
+                .any(|owner| self.surroundings.is_terminating(&owner.key.namespace)),
             occasion,
             is_confirmed: marks::confirms(&owner, &value),
             survivor: self
@@ -171,13 +172,6 @@ impl MemberActions<'_> {
         let reason = |obstacle| format!("{container} is kept, because {obstacle}");
         Ok(Some(match decide(&facts) {
             Verdict::Delete => return Ok(None),
-            Verdict::DeleteUnchecked(obstacle) => {
-                self.events.warn(
-                    "ContainerUnchecked",
-                    format!("{container} is deleted with everything in it, although {obstacle}"),
-                );
-                return Ok(None);
-            }
             Verdict::Release(obstacle) => ActionOutcome::Kept(reason(obstacle)),
             Verdict::Hold(obstacle) => {
                 // The new annotation must not withdraw the confirmation of a large prune.
@@ -192,7 +186,7 @@ impl MemberActions<'_> {
                 let remedy = match occasion {
                     Occasion::Recreation => "revert the change of its immutable field",
                     Occasion::Prune | Occasion::Termination(_) => {
-                        "repair that API, delete the member yourself, or abandon the set"
+                        "repair that API, or abandon the set"
                     }
                 };
                 ActionOutcome::Rejected(invalid(format!("{}; {remedy}", reason(obstacle))))
@@ -293,7 +287,7 @@ impl MemberActions<'_> {
                     }
                     if keeps_all
                         || member.on_delete != OnDeleteSpec::WithOwner
-                        || keeps_volumes && key.is_volume()
+                        || (keeps_volumes || member.removed_in.is_some()) && key.is_volume()
                     {
                         members.staying.push(key);
                     } else {
@@ -306,7 +300,7 @@ impl MemberActions<'_> {
     }
 
     /// Returns false only if the API shows that the member is gone or going.
-    async fn may_exist(self, key: &MemberKey) -> Result<bool, Fault> {
+    pub(super) async fn may_exist(self, key: &MemberKey) -> Result<bool, Fault> {
         let (group, kind) = key.group_kind();
         self.kinds.forget(group, kind);
         let Some(kind) = self.kinds.preferred(key).await? else {
@@ -333,7 +327,8 @@ pub(super) fn prepare_containers(run: &Run, set: &mut LiveSet, goal: Goal<'_>) {
         let desired = BTreeSet::from_iter(entries.iter().map(|entry| entry.key.clone()));
         let (mut retained, mut leaving) = (Vec::new(), BTreeSet::new());
         for (key, member) in set.members.inventory() {
-            if set.members.retains(key, member, policy) {
+            let is_pruned = change.is_some() && !desired.contains(key);
+            if set.members.retains(key, member, policy) || is_pruned && key.is_volume() {
                 retained.push(key.clone());
             } else if !desired.contains(key) {
                 leaving.insert(key.clone());
@@ -351,15 +346,6 @@ pub(super) fn prepare_containers(run: &Run, set: &mut LiveSet, goal: Goal<'_>) {
     if set.survivors != survivors {
         set.members.clear_holds();
         set.survivors = survivors;
-    }
-}
-
-/// Makes the next plan release a container instead of deleting it.
-pub(super) fn keep_container(set: &mut LiveSet, key: &MemberKey) {
-    set.attempts.remove(key);
-    set.end_action(key, None);
-    if let Some(member) = &mut set.members.get_mut(key).member {
-        member.facts.on_delete = OnDelete::Retain;
     }
 }
 

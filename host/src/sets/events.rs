@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use configurator_core::graph::member::MemberKey;
 use configurator_core::run::{Run, RunMember};
 use configurator_resource::object_set::ObjectSetStatus;
 
@@ -50,6 +51,15 @@ impl<'a> SetEvents<'a> {
 
     pub(super) fn subject(&self, member: &RunMember) -> Subject {
         Subject::watched(self.run.configurator(), &member.key, &member.uid)
+    }
+
+    /// Names a volume that is about to leave its set, if only the loss of its entry keeps it.
+    pub(super) fn report_pruned_volume(&self, set: &LiveSet, key: &MemberKey) {
+        if set.is_pruned_volume(key) {
+            let message =
+                format!("{key} has lost its entry, and is kept, because a prune deletes no data");
+            self.warn(super::recorder::DATA_KEPT, message);
+        }
     }
 
     /// Publishes an Event if the status asks for a new confirmation.

@@ -1,6 +1,7 @@
 //! The parts of the entries that the inventory keeps, so that any host can tell whether a member is ready without calling a handler.
 
 use configurator_core::desired::{Content, DesiredEntry};
+use configurator_core::graph::data::{self, Holding};
 use configurator_core::graph::entry::OnExisting;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{Presence, PresentMember};
@@ -12,7 +13,8 @@ use super::live::{Conditions, LiveSet};
 use crate::records::seal::StateKey;
 use crate::telemetry::redaction::{Reach, Redactor};
 
-/// What the last entry of a member expected of it. It affects only the status of the set, and the wait of prunes.
+/// What the last entry of a member expected of it. It affects the status of the set, the wait of prunes, and whether a member
+/// counts as outdated.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(crate) struct Expectation {
@@ -75,6 +77,17 @@ impl LiveSet {
                 self.stored
                     .receipts
                     .update(&member.nonce, |receipt| receipt.expects = expects);
+            }
+        }
+    }
+
+    /// Notes which secrets are keys. `read` has the entries whose members the handler has read.
+    pub(super) fn record_keys(&mut self, read: impl Fn(&str) -> bool) {
+        let entries = self.desired.iter().flat_map(|desired| desired.members());
+        for (entry, key, _) in entries.filter(|(_, key, _)| Holding::of(key) == Holding::Secret) {
+            if let Some(member) = (self.members.get(key)).and_then(|known| known.member.as_ref()) {
+                let is_key = Some(data::is_key(key, entry) || read(&entry.name));
+                (self.stored.receipts).update(&member.nonce, |receipt| receipt.is_key = is_key);
             }
         }
     }

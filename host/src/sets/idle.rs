@@ -51,6 +51,8 @@ pub(super) struct CompletedInputs {
     /// The generation of the owner.
     pub(super) generation: Option<i64>,
     pub(super) word: super::inventory::word::Word,
+    /// The digests of the reads that have found nothing.
+    pub(super) missed: std::collections::BTreeSet<String>,
 }
 
 /// The summary of a complete set.

@@ -5,9 +5,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use configurator_core::fault::Fault;
+use configurator_core::graph::data::Holding;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::plan::Action;
 
+use super::actions::MemberActions;
 use super::context::SetContext;
 use super::events::SetEvents;
 use super::live::LiveSet;
@@ -46,6 +48,9 @@ pub(super) async fn leave_behind(context: &SetContext<'_>, set: &mut LiveSet) ->
         names.push(format!("{more} more"));
     }
     for key in leftovers.into_keys() {
+        if Holding::of(&key).needs_keys() {
+            MemberActions::new(context).record_left(&key).await?;
+        }
         set.members.record(Action::Forget(key), String::new);
     }
     if !names.is_empty() {

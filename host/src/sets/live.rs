@@ -9,11 +9,13 @@ use std::sync::Arc;
 use configurator_cluster::objects::text;
 use configurator_core::desired::check::CheckedSet;
 use configurator_core::desired::helm_marks;
+use configurator_core::desired::last_word::Authority;
 use configurator_core::desired::marks::{self, SetId};
-use configurator_core::desired::released::Releaser;
+use configurator_core::desired::released::{self, Releaser};
 use configurator_core::desired::{Content, DesiredEntry, owner_ties};
 use configurator_core::document::Document;
 use configurator_core::field;
+use configurator_core::graph::data::{self, Holding, LastEntry};
 use configurator_core::graph::entry::{OnExisting, OnImmutable};
 use configurator_core::graph::health;
 use configurator_core::graph::member::{Member, MemberKey};
@@ -21,7 +23,7 @@ use configurator_core::graph::members::Members;
 use configurator_core::graph::observation::{
     Health, MemberOwner, Presence, PresentMember, Rejection, RejectionKind,
 };
-use configurator_core::graph::standing::Rollout;
+use configurator_core::graph::standing::{Holder, Rollout};
 use configurator_core::request::Readiness;
 use configurator_core::retry::Attempts;
 use configurator_core::time::Timestamp;
@@ -96,6 +98,20 @@ pub(crate) struct LiveSet {
     pub(super) has_outdated_read: bool,
     /// True if the latest run was allowed to leave the owner's conditions to the next one.
     pub(super) has_deferred: bool,
+    /// How far a deletion trusts `desired`.
+    pub(super) answer: Trust,
+    pub(super) custom_pods: super::drains::CustomPods,
+    /// The keys that stay with their data.
+    pub(super) kept_keys: BTreeSet<MemberKey>,
+}
+
+/// How far the newest answer of a handler may change what a deletion does.
+pub(super) struct Trust {
+    pub(super) authority: Authority,
+    /// False if only the handler or its other inputs have changed.
+    pub(super) may_drop: bool,
+    /// The read that has weakened the answer.
+    pub(super) missed: Option<String>,
 }
 
 /// The entries that a handler returned.
@@ -107,7 +123,7 @@ pub(crate) struct CompiledSet {
     pub(super) key: StateKey,
     /// The compiled entries, in the order in which the handler returned them.
     pub(super) entries: Vec<CompiledEntry>,
-    by_key: HashMap<MemberKey, usize>,
+    pub(super) by_key: HashMap<MemberKey, usize>,
     /// True if any member is in a store.
     has_store_members: bool,
     /// True if an object without a status is not healthy.
@@ -249,6 +265,13 @@ impl LiveSet {
             has_copy: false,
             has_outdated_read: false,
             has_deferred: false,
+            answer: Trust {
+                authority: Authority::Replaces,
+                may_drop: true,
+                missed: None,
+            },
+            custom_pods: Default::default(),
+            kept_keys: BTreeSet::new(),
         }
     }
 
@@ -299,6 +322,8 @@ impl LiveSet {
     pub(super) fn start_termination(&mut self) {
         if !std::mem::replace(&mut self.stored.is_terminating, true) {
             self.forget_writes(|_| true);
+            // A deletion waits for fewer things than a prune.
+            self.members.expire_drains(Timestamp::from_millis(i64::MAX));
         }
     }
 
@@ -379,6 +404,11 @@ impl LiveSet {
         }
         seen.wait = wait;
         seen.refers_to_owner = owner_ties::refers_to(object, &self.stored.owner.uid);
+        let has_new_reference = seen.refers_to_owner
+            && self
+                .seen
+                .get(key)
+                .is_some_and(|before| !before.refers_to_owner);
         let owner = (&*self.stored.owner.namespace, &*self.stored.owner.name);
         seen.is_of_release = helm_marks::is_of_release(object, owner);
         let is_kept = helm_marks::is_kept(object, owner);
@@ -397,11 +427,23 @@ impl LiveSet {
             (super::jobs::is_job(key) && self.desired.is_some() && desired.is_none())
                 .then(|| !matches!(health::health(object, false), Health::Waiting(_)));
         let rollout = self.rollout(key, object);
+        let is_terminating = field::at(object, "/metadata/deletionTimestamp").is_some();
+        let awaits_entry = is_terminating
+            && self.stored.is_terminating
+            && match Holding::of(key) {
+                Holding::Custom => true,
+                Holding::Nothing => seen.is_nested_owner,
+                _ => false,
+            }
+            && self.last_entry(key, seen.digest.as_deref()) == LastEntry::Due;
         let has_new_standing = self.members.change_standing(key, |standing| {
             (standing.rollout, standing.needs_repair) = (rollout, needs_repair);
             (standing.is_kept, standing.is_released) = (is_kept, is_released);
             (standing.needs_seal, standing.has_finished) = (needs_seal, has_finished);
             standing.is_unseen &= is_unowned;
+            standing.awaits_entry = awaits_entry;
+            (standing.drain)
+                .take_if(|drain| seen.has_status && matches!(drain.holder, Holder::Predecessor(_)));
         });
         // Without the entries, the host cannot tell whether the content is right.
         if !differs && self.desired.is_some() {
@@ -419,7 +461,7 @@ impl LiveSet {
         let present = PresentMember {
             uid: uid.to_owned(),
             owner: member_owner,
-            is_terminating: field::at(object, "/metadata/deletionTimestamp").is_some(),
+            is_terminating,
             is_marked_for_pruning: marks::is_pruning(object),
             differs,
             health,
@@ -431,7 +473,7 @@ impl LiveSet {
             known.observation.rejection = None;
         }
         known.observation.found = found;
-        let has_changed = has_changed || has_new_standing;
+        let has_changed = has_changed || has_new_standing || has_new_reference;
         self.completed.take_if(|_| has_changed);
         self.seen.insert(key.clone(), seen);
         if let Some(backoff) = self.contention_backoff(key) {
@@ -456,9 +498,20 @@ impl LiveSet {
             .get(key)
             .and_then(|known| known.member.as_ref());
         let kept = member.filter(|member| is_unmarked(Some(member)));
-        // A key or a secret has no note.
+        let entry = (self.desired.as_ref()).and_then(|desired| desired.entry_of(key));
+        let is_key = entry.is_some_and(|(entry, _)| data::is_key(key, entry));
+        // The note on a value of a store comes from the host's own records. Taking back a supplied value would overwrite it.
         if key.partition().is_some() {
-            return kept.is_some();
+            let is_generated = matches!(entry, Some((DesiredEntry { content: Content::Secret(it), .. }, _)) if it.value.is_none());
+            return kept.is_some()
+                || is_generated && marks::annotation(object, released::ANNOTATION).is_some();
+        }
+        if let Some(seal) = seal.filter(|_| is_key) {
+            let (namespace, name) = (&self.stored.owner.namespace, &self.stored.owner.name);
+            let owner = &format!("{namespace}/{name}");
+            if (Releaser { owner, ..releaser }).has_dropped(object, |note| keyed_hash(seal, note)) {
+                return true;
+            }
         }
         let is_same =
             |member: &Member| match self.stored.receipts.get(&member.nonce).kept.as_deref() {

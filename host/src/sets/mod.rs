@@ -26,7 +26,8 @@
 //!   `inspection` and `findings` examine a set that no handler maintains.
 //! - **Wait for members.** `waits` ends hopeless waits. `pod_causes` and `workload_pods` find out why a workload is not ready. `jobs` and
 //!   `failed_jobs` remember how Jobs have ended. `transient` handles steps such as a migration Job.
-//! - **Prune and delete.** `drains`, `containers`, `contents` and `continuity` hold back a deletion that could lose work or data.
+//! - **Prune and delete.** `drains`, `containers` and `contents` hold back a deletion that could lose work or data. `farewell` and `claims`
+//!   prepare that of a member with data, and `left` remembers the data that stays.
 //!   `pre_terminate` sends requests before the members go. `abandonment` and `leftovers` leave members behind. `namespaces` handles owners
 //!   that are Namespaces.
 //! - **Report.** `status` and `states` make the status, and `readiness` answers a rollout. `events` and `drift_events` publish Events, and
@@ -46,11 +47,11 @@
 mod abandonment;
 mod actions;
 mod applied;
+mod claims;
 mod compile;
 mod containers;
 mod contents;
 mod context;
-mod continuity;
 mod corrections;
 mod digests;
 mod drains;
@@ -59,6 +60,7 @@ mod dry_runs;
 mod events;
 mod expectations;
 mod failed_jobs;
+mod farewell;
 mod faults;
 mod findings;
 mod idle;
@@ -67,6 +69,7 @@ mod inspection;
 mod inventory;
 mod jobs;
 mod kinds;
+mod left;
 mod leftovers;
 mod live;
 mod member_cache;
@@ -122,7 +125,7 @@ pub(crate) use self::inventory::{
 pub(crate) use self::kinds::ServedKinds;
 pub(crate) use self::member_reads::{AnsweredReads, MissedMember};
 pub(crate) use self::registry::Sets;
-pub(crate) use self::set_run::{Deleting, Reply, SetRun};
+pub(crate) use self::set_run::{Deleting, Moment, Reply, SetRun};
 pub(crate) use self::stores::{Stores, moved_mark, poll};
 pub(crate) use self::surroundings::Surroundings;
 pub(crate) use self::undo::{history_name, open_history};

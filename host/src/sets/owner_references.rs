@@ -1,57 +1,72 @@
-//! Takes the owner's reference off the members that a set may keep, if no write of their entries has done so.
+//! Takes the owner's reference off the objects that the garbage collector must not take, if no write of their entries has done so.
 //!
-//! An earlier release has applied such references. The host does not write a `create-only` entry again, nor one that waits or has left.
+//! The host does not write a `create-only` entry again, nor one that waits or has left, and another client may have written the reference.
 
-use configurator_core::desired::owner_ties::may_keep;
+use configurator_core::desired::owner_ties::Ties;
 use configurator_core::fault::Fault;
+use configurator_core::graph::entry::OnExisting;
 use configurator_core::graph::member::MemberKey;
+use configurator_core::graph::observation::{MemberOwner, Presence};
 
 use super::actions::MemberActions;
 use super::live::LiveSet;
 use super::policy;
-use super::requests::MemberRequests;
+use super::release::without_reference;
 
 impl MemberActions<'_> {
-    /// Removes the references that the set has applied, and returns whether there were any.
+    /// Removes the references to the owner from these objects.
     pub(super) async fn remove_owner_references(
         self,
         set: &mut LiveSet,
-        exposed: Vec<MemberKey>,
-    ) -> Result<bool, Fault> {
-        let mut has_changed = false;
+        exposed: &[MemberKey],
+    ) -> Result<(), Fault> {
         for key in exposed {
             let declared =
-                (set.desired.as_ref()).and_then(|desired| desired.entry_of(&key)?.1.kind.clone());
+                (set.desired.as_ref()).and_then(|desired| desired.entry_of(key)?.1.kind.clone());
             let kind = match declared {
                 Some(kind) => Some(kind),
-                None => self.kinds.preferred(&key).await?,
+                None => self.kinds.preferred(key).await?,
             };
-            if let Some(kind) = kind
-                && let Some(live) = self.read((&key, &kind)).await?
-                && let Some(request) = (MemberRequests { run: self.run })
-                    .without_owner_reference((&key, &kind), &live)?
-            {
-                self.send(&key, &request).await?;
-                set.invalidate(&key);
-                has_changed = true;
-            }
-            // A reference that remains belongs to another client.
-            if let Some(seen) = set.seen.get_mut(&key) {
-                seen.refers_to_owner = false;
+            if let Some(kind) = kind {
+                let (member, owner) = ((key, &kind), &set.stored.owner.uid);
+                let live = self.read(member).await?;
+                self.remove_rest(member, live, |live| without_reference(live, owner))
+                    .await?;
+                set.invalidate(key);
             }
         }
-        Ok(has_changed)
+        Ok(())
     }
 }
 
 impl LiveSet {
-    /// Returns the members that refer to the owner, although its deletion may keep them. A suspended set keeps all.
+    /// Returns the members, and the objects of `create-only` entries, that must not refer to the owner but do. A suspended set keeps all.
     pub(super) fn exposed_members(&self, is_suspended: bool) -> Vec<MemberKey> {
-        let policy = policy::by_name(&self.stored.termination_policy).filter(|_| !is_suspended);
-        let exposed = self.members.inventory().filter(|(key, member)| {
-            self.seen.get(*key).is_some_and(|seen| seen.refers_to_owner)
-                && may_keep(policy, member.facts.on_delete, key.is_container())
-        });
-        exposed.map(|(key, _)| key.clone()).collect()
+        let ties = Ties {
+            policy: policy::by_name(&self.stored.termination_policy).filter(|_| !is_suspended),
+            has_pre_terminate: self.stored.pre_terminate.has_requests(),
+        };
+        let referring = self.seen.iter().filter(|(_, seen)| seen.refers_to_owner);
+        let mut exposed = Vec::from_iter(referring.filter_map(|(key, _)| {
+            let known = self.members.get(key)?;
+            let entry = (self.desired.as_ref()).and_then(|desired| desired.entry_of(key));
+            let on_delete = match (&known.observation.found, &known.member, entry) {
+                (Presence::Present(it), Some(member), _)
+                    if matches!(it.owner, MemberOwner::ThisSet { .. }) =>
+                {
+                    member.facts.on_delete
+                }
+                (Presence::Present(it), _, Some((entry, _)))
+                    if it.owner == MemberOwner::Unowned
+                        && entry.on_existing == OnExisting::CreateOnly =>
+                {
+                    entry.on_delete
+                }
+                _ => return None,
+            };
+            (!ties.allows_reference(key, on_delete)).then(|| key.clone())
+        }));
+        exposed.sort_unstable();
+        exposed
     }
 }

@@ -64,6 +64,7 @@ pub(super) fn plan_actions<'g>(
             }
         }
         Goal::Empty(policy, blocked_reason) => {
+            set.members.expire_drains(now);
             let mut deletion = delete(&DeletionInput {
                 members: &set.members,
                 policy,

@@ -189,6 +189,10 @@ impl PreTerminate {
         (self.sealed.clone(), sent.collect())
     }
 
+    pub(super) const fn has_requests(&self) -> bool {
+        !self.requests.is_empty()
+    }
+
     fn is_ready(&self, name: &str) -> bool {
         self.sent.get(name).is_some_and(|sent| sent.is_ready)
     }
@@ -436,7 +440,7 @@ impl<'a> PreTerminator<'a> {
                 let is_dropped = step.on_error == OnError::DropError;
                 let has_succeeded = match &result.error {
                     None => true,
-                    // The executor has reported that its credential is gone.
+                    // The executor has reported that its server goes with the namespace.
                     Some(_) if sending.findings.lock().skipped.contains(&step.request.name) => {
                         has_skipped = true;
                         true

@@ -100,6 +100,9 @@ impl<'a> PreviewAttempt<'a> {
             // A release removes a member from the set without deleting it. Its second write is valid only after the server has stored the
             // first write.
             PreparedStep::Release(_) => {
+                if configurator_core::graph::data::Holding::of(&prepared.key).needs_keys() {
+                    self.actions.record_left(&prepared.key).await?;
+                }
                 let target = match prepared.key.group_kind() {
                     (_, "") => Target::Other("stored value"),
                     (group, kind) => Target::Object(group, kind),
@@ -110,6 +113,10 @@ impl<'a> PreviewAttempt<'a> {
                     (Vec::new(), None),
                     None,
                 );
+                // The owner loses the data, although it stays.
+                if set.is_pruned_volume(&prepared.key) {
+                    self.journal.count_as_deletion(&prepared.key.to_string());
+                }
                 (
                     prepared.key,
                     ActionOutcome::Observed(None, ReadSource::Read),

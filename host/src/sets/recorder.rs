@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use configurator_core::backoff::mix;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
-use configurator_core::graph::entry::OnImmutable;
+use configurator_core::graph::data::Holding;
+use configurator_core::graph::entry::{OnDelete, OnImmutable};
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{Rejection, RejectionKind};
 use configurator_core::plan::Failure;
@@ -14,7 +15,7 @@ use configurator_core::time::Timestamp;
 use configurator_tasks::clock::SharedClock;
 
 use super::actions::{ActionOutcome, object_in};
-use super::containers::{hold_container, keep_container};
+use super::containers::hold_container;
 use super::context::SetContext;
 use super::drift_events::DriftEvents;
 use super::events::SetEvents;
@@ -23,6 +24,9 @@ use super::refusals::Refusal;
 use super::snapshot::ReadSource;
 use crate::telemetry::cause::canary::is_conclusive;
 use crate::telemetry::redaction::Redactor;
+
+/// The reason of the Event about data that stays although its entry does not ask for that.
+pub(super) const DATA_KEPT: &str = "DataKept";
 
 /// The recorder of what actions found or did. It also decides on their retries.
 pub(super) struct OutcomeRecorder<'a> {
@@ -57,6 +61,13 @@ impl<'a> OutcomeRecorder<'a> {
                 None
             }
             ActionOutcome::Created(response) => {
+                let member = set.members.get(key).and_then(|known| known.member.as_ref());
+                if key.is_volume() && member.is_some_and(|member| member.uid.is_some()) {
+                    let message = format!(
+                        "{key} was deleted, so the host has created it again, without its data"
+                    );
+                    self.events.warn("DataLost", message);
+                }
                 match object_in(&response) {
                     Some(object) => {
                         set.observe(key, Some(&object), ReadSource::Write, now);
@@ -88,8 +99,23 @@ impl<'a> OutcomeRecorder<'a> {
                 None
             }
             ActionOutcome::Kept(reason) => {
-                keep_container(set, key);
-                return self.events.warn("ContainerKept", reason);
+                if let Some(member) = &mut set.members.get_mut(key).member {
+                    member.facts.on_delete = OnDelete::Retain;
+                }
+                if Holding::of(key) == Holding::Secret {
+                    set.kept_keys.insert(key.clone());
+                }
+                let kind = if key.is_container() {
+                    "ContainerKept"
+                } else {
+                    DATA_KEPT
+                };
+                self.events.warn(kind, reason);
+                None
+            }
+            ActionOutcome::Waits(message) => {
+                let kind = RejectionKind::RetryAt(now.after(super::pre_terminate::POLL_INTERVAL));
+                return set.end_action(key, Some(Rejection { kind, message }));
             }
             ActionOutcome::Held(hold) => return hold_container(set, key, hold, self.clock.now()),
             ActionOutcome::Replaceable(fault, template) => {

@@ -8,16 +8,14 @@ use configurator_core::desired::ownership::omits_replicas;
 use configurator_core::desired::replacement::{Purpose, Successor};
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
-use configurator_core::graph::member::MemberKey;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::api::PostParams;
 use kube::core::{Selector, SelectorExt as _};
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
-use super::actions::{Entry, MemberActions};
+use super::actions::Entry;
 use super::faults::invalid;
-use super::kinds::ServedKind;
 use super::refusals::{has_several_causes, rehearsal};
 use super::requests::{Target, document};
 use super::updates::Update;
@@ -55,27 +53,6 @@ impl Entry {
                 .open(&self.digest, self.receipt.template.as_ref()?)?,
         )
         .ok()
-    }
-}
-
-impl MemberActions<'_> {
-    /// Fails if the removal of a member would take along what the termination policy keeps.
-    pub(super) async fn check_removal(
-        self,
-        member: (&MemberKey, &ServedKind),
-        purpose: Purpose,
-    ) -> Result<(), Fault> {
-        if purpose != Purpose::Replacement
-            && purpose.is_guarded(member.0)
-            && let Some(live) = self.read(member).await?
-            && let Some(loss) = purpose.loss(member.0, &live, None)
-        {
-            return Err(invalid(format!(
-                "{} is not deleted, because {loss}",
-                member.0
-            )));
-        }
-        Ok(())
     }
 }
 

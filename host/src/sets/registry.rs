@@ -23,7 +23,6 @@ use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value;
 use tokio::sync::Notify;
 
-use super::continuity::Continuity;
 use super::idle::{CompletedInputs, IdleSet};
 use super::inventory::{InventoryStore, LoadedInventory};
 use super::kinds::ServedKinds;
@@ -53,7 +52,6 @@ pub(crate) struct Sets {
     pub(super) stores: Stores,
     pub(super) cache: Option<MemberCache>,
     pub(super) surroundings: Surroundings,
-    pub(crate) continuity: Continuity,
     pub(super) pod_causes: super::pod_causes::PodCauses,
     /// True if every event of a member object needs a run, even if no plan depends on it.
     reports_every_change: AtomicBool,
@@ -248,7 +246,6 @@ impl Sets {
             stores,
             metrics,
             surroundings,
-            continuity: Continuity::default(),
             cache: None,
             pod_causes: Default::default(),
             reports_every_change: AtomicBool::new(reports_every_change),
@@ -309,6 +306,11 @@ impl Sets {
         )
     }
 
+    /// Returns the name of an owner's `ObjectSet`, whether or not it exists.
+    pub(crate) fn name_of(&self, owner: &ObjectRef, uid: &str) -> ObjectRef {
+        self.inventories.name_of(&identity(owner, uid))
+    }
+
     /// Forgets the set of a deleted owner, whose inventory this host has just deleted.
     pub(super) fn end(&self, uid: &str) {
         self.forget(uid);
@@ -335,12 +337,6 @@ impl Sets {
             self.forget(&owner.uid);
         }
         Ok(())
-    }
-
-    /// Returns whether an owner has left the selection, and its cleanup has succeeded since.
-    pub(crate) async fn is_untended(&self, owner: &ObjectRef, uid: &str) -> Result<bool, Fault> {
-        let status = self.inventories.status(&identity(owner, uid)).await?;
-        Ok(status.as_ref().and_then(State::of) == Some(State::Untended))
     }
 
     /// Ends the readiness of a set whose owner is gone, because nothing follows its members any more.
@@ -416,6 +412,15 @@ impl Sets {
         match &self.state().sets.get(uid)?.set {
             SetLocation::AtRest(set) => Some(inspect(set)),
             SetLocation::Idle(_) | SetLocation::InRun(_) => None,
+        }
+    }
+
+    /// Returns the termination policy of a set in its stored form, if this host remembers it.
+    pub(super) fn last_policy(&self, uid: &str) -> Option<String> {
+        match &self.state().sets.get(uid)?.set {
+            SetLocation::AtRest(set) => Some(set.stored.termination_policy.clone()),
+            SetLocation::Idle(set) => Some(set.completed.termination_policy.clone()),
+            SetLocation::InRun(_) => None,
         }
     }
 
@@ -627,7 +632,6 @@ impl Sets {
 
     /// Forgets the set of an owner. The host reloads the set when a run needs it.
     pub(crate) fn forget(&self, uid: &str) {
-        self.continuity.interrupt(uid);
         self.facts
             .update(uid, |facts| facts.lacks_inventory = false);
         let mut state = self.state();

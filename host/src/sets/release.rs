@@ -6,8 +6,10 @@
 use configurator_cluster::objects::text;
 use configurator_core::desired::marks::{self, PRUNING, RESERVED};
 use configurator_core::desired::owner_ties;
+use configurator_core::desired::released::Releaser;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::member::MemberKey;
+use configurator_core::request::ObjectRef;
 use serde_json::{Value, json};
 
 use super::actions::{ActionOutcome, MemberActions};
@@ -23,6 +25,8 @@ pub(super) enum Release {
     Dropped,
     /// A copy of the inventory lists it for the Configurator's successor.
     Kept,
+    /// It is a key whose data stays. Any owner with the same name may take it back.
+    WithData,
     /// Its set ends.
     Final,
 }
@@ -72,6 +76,11 @@ impl MemberActions<'_> {
         let (releaser, key) = (requests.releaser(), self.stores.key.get().await?);
         let note = releaser.and_then(|releaser| match release {
             Release::Dropped => Some(releaser.sealed_note(uid, |note| keyed_hash(key, note))),
+            Release::WithData => {
+                let ObjectRef { namespace, name } = &self.run.members().first()?.key;
+                let owner = &format!("{namespace}/{name}");
+                Some(Releaser { owner, ..releaser }.sealed_note(uid, |note| keyed_hash(key, note)))
+            }
             Release::Kept => Some(releaser.note(uid)),
             Release::Final => None,
         });
@@ -81,20 +90,23 @@ impl MemberActions<'_> {
         }
         let owner = releaser.map_or("", |releaser| releaser.owner);
         self.remove_rest(member, written, |live| {
-            let (mut patch, mut untied) = (marks::removal_of(live, &RESERVED), live.clone());
-            if owner_ties::remove_reference(&mut untied, owner) {
-                let others = untied.pointer("/metadata/ownerReferences");
-                let fields = patch.get_or_insert_with(|| json!({})).as_object_mut()?;
-                fields.insert("ownerReferences".to_owned(), json!(others));
-            }
-            patch
+            let parts = [
+                marks::removal_of(live, &RESERVED),
+                without_reference(live, owner),
+            ];
+            let fields = parts
+                .into_iter()
+                .flatten()
+                .filter_map(|part| part.as_object().cloned());
+            let fields = serde_json::Map::from_iter(fields.flatten());
+            (!fields.is_empty()).then(|| fields.into())
         })
         .await?;
         self.observe(member).await
     }
 
     /// Removes what an apply has left to other managers. `rest_of` returns the merge patch for the metadata, or `None` if nothing is left.
-    async fn remove_rest(
+    pub(super) async fn remove_rest(
         self,
         member: Member<'_>,
         written: Option<Value>,
@@ -111,12 +123,19 @@ impl MemberActions<'_> {
             ActionOutcome::Observed(Some(patched), ReadSource::Write)
                 if rest_of(&patched).is_some() =>
             {
-                Err(undone(member.0, "the removal of the set's marks"))
+                Err(undone(member.0, "the removal of its ties to the set"))
             }
             // After a race, the next plan decides.
             _ => Ok(()),
         }
     }
+}
+
+/// Returns the merge patch for the metadata of an object that removes its reference to this uid, if it has one.
+pub(super) fn without_reference(live: &Value, owner: &str) -> Option<Value> {
+    let mut untied = live.clone();
+    owner_ties::remove_reference(&mut untied, owner)
+        .then(|| json!({"ownerReferences": untied.pointer("/metadata/ownerReferences")}))
 }
 
 fn undone(key: &MemberKey, change: &str) -> Fault {

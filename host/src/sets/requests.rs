@@ -225,25 +225,6 @@ impl<'a> MemberRequests<'a> {
         ])
     }
 
-    /// Builds the request that applies the set's fields of a member again, without the reference to the owner. Returns `None` if the set
-    /// has not applied one.
-    pub(super) fn without_owner_reference(
-        self,
-        (key, kind): (&MemberKey, &ServedKind),
-        live: &Value,
-    ) -> Result<Option<AuthorizedOperation>, Fault> {
-        let manager = field_manager::of_sets(self.configurator());
-        let mut owned = managed_fields::owned_by(&manager, live);
-        if !self.remove_owner_reference(&mut owned) {
-            return Ok(None);
-        }
-        let mut apply = request(KubernetesVerb::Apply, key, kind);
-        apply.body = Some(document(&owned)?);
-        let version = text(live, "/metadata/resourceVersion");
-        apply.precondition = Some(precondition(text(live, "/metadata/uid"), Some(version)));
-        self.authorize(apply, &manager).map(Some)
-    }
-
     /// Returns the set's identity in the notes on released members.
     pub(super) fn releaser(self) -> Option<Releaser<'a>> {
         Some(Releaser {

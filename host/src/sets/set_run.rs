@@ -8,8 +8,9 @@ use configurator_core::fault::Fault;
 use configurator_core::plan::{Failure, Plan};
 use configurator_core::run::{SetOutcome, SetRequest};
 
-pub(crate) use self::deletion::Deleting;
+pub(crate) use self::deletion::{Deleting, Moment};
 pub(crate) use self::last_word::Reply;
+pub(super) use self::last_word::weakened_by;
 use super::context::SetContext;
 use super::events::SetEvents;
 use super::faults::restart_instead_of_resend;

@@ -27,6 +27,9 @@ pub(super) struct MemberSnapshot {
     pub(super) unused_class: Option<Box<str>>,
     /// True if the object has an owner reference to the owner of its set.
     pub(super) refers_to_owner: bool,
+    pub(super) has_status: bool,
+    /// True if the object has the finalizer of a Configurator.
+    pub(super) is_nested_owner: bool,
     /// True if a mark of Helm can keep the object.
     pub(super) is_of_release: bool,
     /// True if the object is a headless Service.
@@ -61,6 +64,9 @@ impl MemberSnapshot {
             status_before: status_before(before, generation, status, source),
             unused_class: super::waits::class_of_unused_claim(object).map(Box::from),
             refers_to_owner: false,
+            has_status: (object.get("status").and_then(Value::as_object))
+                .is_some_and(|it| !it.is_empty()),
+            is_nested_owner: configurator_core::graph::data::is_nested_owner(object),
             is_of_release: false,
             is_headless: configurator_core::desired::ownership::is_headless(object),
             names_account: configurator_core::desired::ownership::names_account(object),
@@ -132,6 +138,8 @@ mod tests {
         let snapshot = |generation, status, status_before| MemberSnapshot {
             unused_class: None,
             refers_to_owner: false,
+            has_status: false,
+            is_nested_owner: false,
             is_of_release: false,
             is_headless: false,
             names_account: false,

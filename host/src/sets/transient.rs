@@ -202,8 +202,16 @@ impl LiveSet {
                 }
                 None => is_transient(name) && !self.is_partial,
             };
-            if is_past {
-                past.get_mut(key).clone_from(known);
+            if !is_past {
+                continue;
+            }
+            let copy = past.get_mut(key);
+            copy.clone_from(known);
+            // A volume stays, as in a prune, unless it is a snapshot whose step must run again.
+            let has_entry = (self.desired.as_ref()).is_some_and(|set| set.entry_of(key).is_some());
+            let stays = key.is_volume() && (!has_entry || key.group_kind().0.is_empty());
+            if let Some(member) = copy.member.as_mut().filter(|_| stays) {
+                member.removed_in.get_or_insert(self.stored.version);
             }
         }
         past

@@ -10,6 +10,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use configurator_core::desired::replacement::Purpose;
 use configurator_core::fault::Fault;
+use configurator_core::graph::data::Holding;
 use configurator_core::graph::plan::{Action, SetState};
 use configurator_core::run::Run;
 use configurator_resource::object_set::ObjectSetStatus;
@@ -18,7 +19,7 @@ use configurator_tasks::clock::{SharedClock, sleep_until};
 use super::actions::{MemberActions, PreparedAction, PreparedStep};
 use super::containers::prepare_containers;
 use super::context::SetContext;
-use super::drains::{Drains, has_prune};
+use super::drains::{CustomPods, Drains, has_removal};
 use super::events::SetEvents;
 use super::faults::invalid;
 use super::live::LiveSet;
@@ -91,6 +92,7 @@ impl<'a> Attempt<'a> {
     ) -> Result<AttemptEnd, Fault> {
         set.has_faulty_entry = false;
         prepare_containers(self.run, set, goal);
+        set.note_leaving_keys(goal);
         if let Some(journal) = self.journal {
             let preview = PreviewAttempt::new(journal, &self.actions, &self.recorder);
             return Box::pin(preview.execute(set, goal, hold)).await;
@@ -108,6 +110,7 @@ impl<'a> Attempt<'a> {
         let (mut is_dirty, mut must_save) = (false, false);
         // True if no old Pod drained at the last look, and the host has written no member since.
         let mut is_drained = false;
+        let mut untied = std::collections::BTreeSet::new();
         let mut published = self.clock.now();
         loop {
             inbox.apply_events(set, self.clock.now());
@@ -129,9 +132,17 @@ impl<'a> Attempt<'a> {
                 continue;
             }
             is_drained &= !(to_perform.iter()).any(|action| matches!(action, Action::Apply { .. }));
-            if !is_drained && has_prune(set, goal, &to_perform) {
-                is_drained = !Box::pin(self.drains.find(set)).await?;
-                continue;
+            if has_removal(set, goal, &to_perform) {
+                if !is_drained {
+                    is_drained = !Box::pin(self.drains.find(set, goal)).await?;
+                    continue;
+                }
+                if matches!(goal, Goal::Desired(..))
+                    && set.note_silence(&to_perform, self.clock.now())
+                    || Box::pin(self.drains.find_user(set, &to_perform)).await?
+                {
+                    continue;
+                }
             }
             window.extend(to_perform.iter().filter_map(|action| {
                 let prepared = PreparedAction::new(action, set, goal)?;
@@ -150,6 +161,18 @@ impl<'a> Attempt<'a> {
                     let reads = &self.run.member_reads().got;
                     set.has_outdated_read |=
                         (entry.declared()).is_some_and(|entry| reads.contains_key(&entry.name));
+                }
+                match prepared.step {
+                    PreparedStep::Delete {
+                        purpose: Purpose::Removal,
+                        ..
+                    } if Holding::of(&prepared.key) == Holding::Custom => {
+                        set.custom_pods = CustomPods::Unseen;
+                    }
+                    PreparedStep::Release(_) => {
+                        self.events.report_pruned_volume(set, &prepared.key)
+                    }
+                    _ => {}
                 }
                 set.members.get_mut(&prepared.key).observation.is_busy = true;
                 Some(actions.perform(prepared, starts.wait()))
@@ -182,10 +205,14 @@ impl<'a> Attempt<'a> {
                     continue;
                 }
                 if let Goal::Desired(..) = goal
-                    && let exposed = set.exposed_members(hold.is_some())
-                    && !exposed.is_empty()
-                    && Box::pin(actions.remove_owner_references(set, exposed)).await?
+                    && let mut exposed = set.exposed_members(hold.is_some())
+                    && {
+                        // Another client may keep adding the reference.
+                        exposed.retain(|key| untied.insert(key.clone()));
+                        !exposed.is_empty()
+                    }
                 {
+                    Box::pin(actions.remove_owner_references(set, &exposed)).await?;
                     continue;
                 }
                 match &mut planned.state {
@@ -209,6 +236,9 @@ impl<'a> Attempt<'a> {
                 }
                 if let PlannedState::Desired(plan, ..) = &planned.state {
                     set.record_expectations(plan, self.redactor);
+                    // A chart's record has the values that it has read.
+                    let read = &self.run.member_reads().got;
+                    set.record_keys(|entry| read.contains_key(entry) && !super::is_chart(self.run));
                 }
                 if hold.is_some() && !matches!(end, AttemptEnd::Complete) {
                     end = AttemptEnd::Waiting(None);
@@ -269,6 +299,14 @@ impl<'a> Attempt<'a> {
         let reasons = status.members.iter_mut().map(|member| &mut member.reason);
         for message in reasons.chain([&mut status.waiting_for]) {
             self.run.module().spelling().apply(message);
+        }
+        if let Some(read) = set
+            .answer
+            .missed
+            .as_ref()
+            .filter(|_| !status.waiting_for.is_empty())
+        {
+            status.waiting_for += &format!("; {}", super::set_run::weakened_by(read));
         }
         self.events.report_unconfirmed(set, status);
         let is_rejected = |key| {

@@ -44,23 +44,27 @@ pub(super) async fn visit_pods(
         return Ok(());
     };
     let namespace = objects::text(workload, "/metadata/namespace");
+    let params = ListParams::default().labels_from(&selector).fields(fields);
+    visit_all(client, namespace, params, |pod| {
+        !pods::is_pod_of(workload, &pod) || visit(pod)
+    })
+    .await
+}
+
+/// Passes each Pod that `params` selects to `visit`, until that returns false.
+pub(super) async fn visit_all(
+    client: &Client,
+    namespace: &str,
+    params: ListParams,
+    mut visit: impl FnMut(Value) -> bool,
+) -> kube::Result<()> {
     let api = objects::api_for(client.clone(), &ApiResource::erase::<Pod>(&()), namespace);
-    let mut next = Some(
-        ListParams::default()
-            .labels_from(&selector)
-            .fields(fields)
-            .limit(PAGE_SIZE),
-    );
+    let mut next = Some(params.limit(PAGE_SIZE));
     while let Some(params) = next {
         let page = api.list(&params).await?;
         next = objects::next_page(params, &page.metadata);
-        let all = page
-            .into_iter()
-            .filter_map(|pod| serde_json::to_value(pod).ok());
-        if !all
-            .filter(|pod| pods::is_pod_of(workload, pod))
-            .all(&mut visit)
-        {
+        let mut all = (page.into_iter()).filter_map(|pod| serde_json::to_value(pod).ok());
+        if !all.all(&mut visit) {
             break;
         }
     }

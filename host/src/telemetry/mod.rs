@@ -2,6 +2,7 @@
 
 pub(crate) mod call_report;
 pub(crate) mod cause;
+pub(crate) mod cleanup_events;
 pub mod events;
 pub mod metrics;
 pub mod observer;

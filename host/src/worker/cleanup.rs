@@ -46,6 +46,8 @@ pub(crate) enum Records {
     All(Option<EndedRecord>),
     /// The machine state and the idempotency records of HTTP requests.
     Stored,
+    /// The object is untended, so its records stay until its deletion.
+    None,
 }
 
 /// The cleanup queue of a worker, and the task that executes the cleanups.
@@ -109,7 +111,7 @@ async fn clean_up(
             }
             cleanup = cleanups.recv(), if in_flight.len() < MAX_CLEANUPS => match cleanup {
                 Some(cleanup) => {
-                    if let Records::All(_) = cleanup.records {
+                    if let Records::All(_) | Records::None = cleanup.records {
                         declarative.cancel(&configurator, &cleanup.uid);
                     }
                     in_flight.push(execute(&context, *cleanup).boxed());
@@ -130,9 +132,16 @@ async fn execute(context: &RunContext, cleanup: Cleanup) -> Option<Leftover> {
     } = cleanup;
     let permit = permit.as_deref();
     let removing = async {
-        let Records::All(recorded) = records else {
-            remove_stored(context, &key, &uid, permit).await;
-            return None;
+        let recorded = match records {
+            Records::All(recorded) => recorded,
+            Records::Stored => {
+                remove_stored(context, &key, &uid, permit).await;
+                return None;
+            }
+            Records::None => {
+                let (key, uid, fault) = (key.clone(), uid.clone(), None);
+                return Some(Leftover { key, uid, fault });
+            }
         };
         let removed = remove_all(context, &key, &uid, recorded, permit).await;
         if let Err(fault) = &removed {

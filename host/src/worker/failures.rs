@@ -110,13 +110,14 @@ impl Worker {
     }
 
     /// Tries again to remove a finalizer, or starts the deletion of a deselected owner.
-    pub(super) fn on_leftover(&mut self, Leftover { key, uid, fault }: Leftover) {
-        let Some(finalizer) = &self.parts.context.finalizer else {
+    pub(super) fn on_leftover(&mut self, leftover: Leftover) {
+        if leftover.fault.is_some() && self.parts.context.finalizer.is_none() {
             return self.on_entry_left();
-        };
-        if !finalizer.is_releasing(&uid) {
+        }
+        if !leftover.is_pending(&self.parts.context) {
             return;
         }
+        let Leftover { key, uid, fault } = leftover;
         if fault.is_some() {
             self.records()
                 .update(&uid, |record| record.set.is_cleaned = false);

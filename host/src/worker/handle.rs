@@ -103,6 +103,7 @@ pub struct WorkerHandle {
     pub configurator: Arc<Configurator>,
     /// The watched kind.
     pub resource: ApiResource,
+    pub(crate) context: Arc<crate::run::driver::RunContext>,
     pub(crate) cache: ReadCache,
     pub(crate) sets: Option<Arc<crate::sets::Sets>>,
     pub(super) latest_retry: crate::effects::idempotency::LatestRetry,

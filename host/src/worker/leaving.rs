@@ -37,6 +37,7 @@ impl Worker {
                 Ending::Set => context.sets.iter().for_each(|sets| sets.forget(uid)),
                 Ending::Reads => {
                     context.cache.forget(key);
+                    (context.executor).forget_credentials(&self.parts.configurator.key, Some(key));
                     context.writes.loops.clear(key);
                     if let Some(awaited) = self.watches.awaited() {
                         awaited.set_awaited(key, Vec::new());
@@ -58,6 +59,10 @@ impl Worker {
                         ended => Records::All(ended),
                     };
                     self.clean_up(key, uid, records, permit);
+                }
+                Ending::Untended => {
+                    self.predecessors.remove(key, uid);
+                    self.clean_up(key, uid, Records::None, permit);
                 }
                 Ending::StoredState => self.clean_up(key, uid, Records::Stored, permit),
             }

@@ -1,12 +1,13 @@
 //! Follows the objects that still have the finalizer after their worker has finished with them.
 //!
-//! Either the removal of the finalizer failed, or the object is an owner that the Configurator no longer selects. Such an owner keeps its
-//! set until it is deleted, and the worker's watch does not show that deletion.
+//! Either the removal of the finalizer failed, or the Configurator no longer selects the object. Such an object keeps its set and its
+//! claim until it is deleted, and the worker's watch does not show that deletion.
 
 use std::time::Duration;
 
 use configurator_cluster::objects;
 use configurator_core::fault::{Fault, Reaction};
+use configurator_core::lifecycle::CleanupState;
 use configurator_core::request::ObjectRef;
 use configurator_core::run::host_failure;
 use futures::StreamExt as _;
@@ -14,6 +15,7 @@ use kube::ResourceExt as _;
 use tokio::sync::Semaphore;
 
 use crate::run::driver::RunContext;
+use crate::run::object_records::Record;
 use crate::watching::informers::updates::{self, Update};
 use crate::watching::informers::{Watch, WatchError};
 use crate::watching::watched::ORPHAN;
@@ -35,6 +37,14 @@ pub(crate) struct Leftover {
 }
 
 impl Leftover {
+    /// Returns whether the object still has the finalizer or the entry, and the worker has not selected it again.
+    pub(crate) fn is_pending(&self, context: &RunContext) -> bool {
+        let is_pending = |record: &mut Record| {
+            record.finalizer.is_releasing || record.cleanup == CleanupState::Untended
+        };
+        context.objects.update(&self.uid, is_pending) == Some(true)
+    }
+
     /// Waits until the worker has something to do for the object, or has selected it again.
     pub(crate) async fn until_due(self, context: &RunContext, watches: &Semaphore) -> Self {
         if let Some(fault) = &self.fault {
@@ -46,11 +56,7 @@ impl Leftover {
             context.clock.sleep(RETRY_DELAY).await;
             return self;
         }
-        while context
-            .finalizer
-            .as_ref()
-            .is_some_and(|finalizer| finalizer.is_releasing(&self.uid))
-        {
+        while self.is_pending(context) {
             let _turn = watches.acquire().await;
             tokio::select! {
                 biased;
@@ -79,10 +85,10 @@ impl Leftover {
         while let Some(update) = updates.next().await {
             match update {
                 Update::Applied(object) if object.metadata.uid.as_ref() == Some(&self.uid) => {
-                    if let (Some(_), Some(sets)) =
-                        (&object.metadata.deletion_timestamp, &context.sets)
-                    {
-                        if object.finalizers().iter().any(|name| name == ORPHAN) {
+                    if object.metadata.deletion_timestamp.is_some() {
+                        if let Some(sets) = &context.sets
+                            && object.finalizers().iter().any(|name| name == ORPHAN)
+                        {
                             sets.set_orphaning(&self.uid, true);
                         }
                         break;

@@ -34,7 +34,8 @@
 //!
 //! # Caveats
 //!
-//! - "Deleted" includes an object that still exists, but no longer matches `spec.watch`.
+//! - "Deleted" includes an object that still exists, but no longer matches `spec.watch`. Its cleanup asks the server first
+//!   (`run/driver/untended.rs`).
 //! - A `Delete` event needs no second list.
 //! - A slow read delays the events of all scopes. The read of the recorded objects has no `READ_TIMEOUT`, and no watch starts before it
 //!   succeeds.
@@ -505,6 +506,11 @@ impl Worker {
                 }
                 if let Some(detector) = &context.restores {
                     detector.search_unclaimed().await?;
+                }
+                if let Some(ledger) = context.ledger.as_ref().filter(|_| is_first) {
+                    ledger
+                        .prepare(&configurator, (&context.client, &context.resource))
+                        .await?;
                 }
                 if let Some(ticks) = context.ticks.as_ref().filter(|_| is_first) {
                     ticks.load(context.clock.now()).await?;

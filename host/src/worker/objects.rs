@@ -1,6 +1,6 @@
 //! Turns watch events of the watched objects into work for the queue.
 
-use configurator_core::lifecycle::Occasion;
+use configurator_core::lifecycle::{CleanupState, Occasion};
 use configurator_core::queue::{Action, ObjectObservation};
 use configurator_core::time::Timestamp;
 use futures::StreamExt as _;
@@ -55,10 +55,6 @@ impl Worker {
     pub(super) fn sync_shards(&mut self, claim: &ConfiguratorClaim) {
         let held = claim.held();
         let before = std::mem::replace(&mut self.held_shards, held.clone());
-        if let Some(sets) = &self.parts.context.sets {
-            sets.continuity
-                .retain(|uid| held.contains(&claim.shard_of(uid)));
-        }
         if before.difference(&held).next().is_some() {
             let is_released = |uid: &str| !held.contains(&claim.shard_of(uid));
             self.commands.release(is_released);
@@ -241,7 +237,9 @@ impl Worker {
                 let is_marked = (context.restores.as_ref()).is_some_and(|restores| {
                     (object.annotation(&restores.marks.annotation)).starts_with(object.uid())
                 });
-                tracker.record_missing(object.uid(), is_new_here && is_marked);
+                let was_claimed =
+                    is_new_here && object.annotation(&tracker.claim_mark) == object.uid();
+                tracker.record_missing(object.uid(), is_new_here && is_marked || was_claimed);
             }
             _ => {}
         }
@@ -288,6 +286,9 @@ impl Worker {
         context.objects.open(object.uid(), |record| {
             record.handles.renew();
             record.mark = mark;
+            if record.cleanup == CleanupState::Untended {
+                record.cleanup = CleanupState::Open;
+            }
             record.has_stale_managers |= has_stale_managers;
             record.set.is_orphaning |= is_orphaning;
             if let Some(version) = object.version() {

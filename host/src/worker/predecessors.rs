@@ -165,9 +165,11 @@ impl Worker {
                 && (context.finalizer.as_ref())
                     .is_some_and(|finalizer| finalizer.is_lost(&member.uid))
         };
-        let may_be_deselected = chain == Chain::Deletion
-            && (context.machine.is_some() || context.sets.is_some())
-            && self.parts.configurator.deletion.is_handled()
+        let is_cleanup = chain == Chain::Deletion && self.parts.configurator.deletion.is_handled();
+        let is_unclaimed = |member: &RunMember| is_cleanup && !context.is_claimed(&member.uid);
+        let may_be_deselected = is_cleanup
+            && context.machine.is_some()
+            && context.finalizer.is_none()
             && !members.iter().all(is_being_deleted);
         let has_stale_managers = |member: &RunMember| context.has_stale_managers(&member.uid);
         let needs_finalizer = chain == Chain::Phases
@@ -176,6 +178,7 @@ impl Worker {
         let is_too_late = needs_finalizer && members.iter().any(is_being_deleted);
         if !may_be_deselected
             && !is_too_late
+            && !members.iter().any(is_unclaimed)
             && !members.iter().any(has_stale_managers)
             && namesakes.iter().all(Option::is_none)
             && !members.iter().any(has_lost_finalizer)
@@ -188,6 +191,7 @@ impl Worker {
             members: members.to_vec(),
             namesakes,
             predecessors: self.predecessors.known.clone(),
+            is_cleanup,
             may_be_deselected,
             is_too_late,
             attempts,

@@ -39,14 +39,12 @@ impl Worker {
         else {
             return;
         };
-        // Nobody can release an object that never had the finalizer, so its wait needs a limit.
-        let is_exhausted = run.attempts().refusals >= run.configurator().retry.max_attempts;
         for member in run.members() {
             if self
                 .queue
                 .known(&member.key)
                 .is_none_or(|(uid, _)| uid != member.uid)
-                && (is_exhausted || finalizer.is_due(&member.uid))
+                && finalizer.is_due(&member.uid)
             {
                 finalizer.doubt(&member.uid);
             }

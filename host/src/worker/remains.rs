@@ -19,8 +19,9 @@ use kube::ResourceExt as _;
 use super::listing::bounded;
 use super::{Worker, WorkerEvent};
 use crate::run::driver::RunContext;
-use crate::run::preconditions::{CLEANUP_SKIPPED, awaits_cleanup};
+use crate::run::preconditions::awaits_cleanup;
 use crate::run::progress::Progress;
+use crate::telemetry::cleanup_events::CLEANUP_SKIPPED;
 
 /// The time between two looks at what no watch shows.
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
@@ -39,6 +40,8 @@ pub(super) struct Remains {
 pub(super) enum Finding {
     /// The state of the failed cleanup after the object with this name and uid.
     Cleanup(ObjectRef, String, Result<CleanupState, String>),
+    /// The uid and the generation of the object that waits for the deleted one with this name and uid.
+    Successor(ObjectRef, String, (String, Option<i64>)),
     /// The owner, its uid and the name of each inventory.
     Inventories(Result<Vec<(ObjectRef, String, ObjectRef)>, String>),
     /// True if the owner with this name and uid is gone, and has left this inventory.
@@ -103,18 +106,40 @@ impl Worker {
             key, uid, event, ..
         }: &RunMember,
     ) {
-        let successor = self
-            .uid_of(key)
-            .filter(|live| live != uid)
-            .map(str::to_owned);
-        if let (Some(successor), WatchEvent::Deleted) = (successor, event) {
-            self.write_conditions(
-                key,
-                &successor,
-                None,
-                Progress::Waiting(awaits_cleanup(uid)),
+        if *event != WatchEvent::Deleted || self.uid_of(key).is_none_or(|live| live == uid) {
+            return;
+        }
+        let (context, key, uid) = (self.parts.context.clone(), key.clone(), uid.clone());
+        self.lookups.push(Box::pin(async move {
+            let found = within_timeout(&context, context.read_named(&key))
+                .await
+                .ok()??
+                .metadata;
+            let successor = found.uid.filter(|found| *found != uid)?;
+            Some(Finding::Successor(key, uid, (successor, found.generation)).into())
+        }));
+    }
+
+    fn on_successor(
+        &mut self,
+        key: &ObjectRef,
+        uid: &str,
+        (successor, generation): (String, Option<i64>),
+    ) {
+        // The cleanup may have ended meanwhile.
+        if self.uid_of(key) != Some(&successor) || self.queue.uids_of(key).all(|known| known != uid)
+        {
+            return;
+        }
+        let mut message = awaits_cleanup(uid);
+        if let Some(sets) = &self.parts.context.sets {
+            let ObjectRef { namespace, name } = &self.parts.configurator.key;
+            message += &format!(
+                "; its ObjectSet {} says why. To leave its members in place, run `configurator release {namespace}/{name} --object {key}`",
+                sets.name_of(key, uid)
             );
         }
+        self.write_conditions(key, &successor, generation, Progress::Waiting(message));
     }
 
     /// Starts to look for the sets of owners that the listing has not shown.
@@ -136,6 +161,7 @@ impl Worker {
             Finding::Cleanup(key, uid, _) if self.queue.failed_cleanup(&key) != Some(&uid) => {}
             Finding::Cleanup(key, uid, Ok(state)) => self.on_cleanup_state(key, uid, state),
             Finding::Cleanup(key, uid, Err(_)) => self.check_again(key, uid),
+            Finding::Successor(key, uid, successor) => self.on_successor(&key, &uid, successor),
             Finding::Inventories(Ok(inventories)) => self.on_inventories(inventories),
             Finding::Ownerless(_, _, _, Ok(false)) => {}
             Finding::Ownerless(key, uid, inventory, Ok(true)) => {
@@ -163,7 +189,7 @@ impl Worker {
                             restore::NEW
                         ),
                         false => format!(
-                            "run `configurator release {} --object {key}` and delete those of the printed members that you do not need",
+                            "run `configurator release {} --object {key}`, which leaves its members in place,",
                             configurator.key
                         ),
                     };
@@ -238,7 +264,7 @@ impl Worker {
         }
         let configurator = &self.parts.configurator.key;
         let message = format!(
-            "the object is gone without a cleanup, and has left the ObjectSet {inventory}; restore the object, or run `configurator release {configurator} --object {key}` and delete those of the printed members that you do not need"
+            "the object is gone without a cleanup, and has left the ObjectSet {inventory}; restore the object, or run `configurator release {configurator} --object {key}`, which leaves its members in place"
         );
         tracing::warn!(%configurator, object = %key, "{message}");
         let status = FailureStatus {

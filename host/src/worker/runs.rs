@@ -117,7 +117,8 @@ impl Worker {
         let is_retried =
             canceled.is_none() && !matches!(outcome.end, RunEnd::Finished(Finish::Failed { .. }));
         if is_retried
-            && outcome.end.failure().is_some()
+            && (outcome.end.failure().is_some()
+                || matches!(outcome.end, RunEnd::Paused(Pause::Members { .. })))
             && self.parts.configurator.handles_deletion()
         {
             members

@@ -455,6 +455,7 @@ async fn restore_without_job(has_seen_completion: bool) -> Result<()> {
     let pod =
         json!({"restartPolicy": "Never", "containers": [{"name": "main", "image": "migrate"}]});
     let mut spec = site.set();
+    spec["parameters"]["root"]["desired"]["preTerminate"] = json!([]);
     spec["parameters"]["root"]["desired"]["entries"] = json!([
         {"name": "page", "object": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}},
         {"name": "job", "object": {"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": {"template": {"spec": pod}}}},

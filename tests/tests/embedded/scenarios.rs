@@ -216,7 +216,7 @@ fn an_unplayable_scenario_reports_the_reason() {
     check(
         |text| text + "faults: [{request: made, kind: Strange}]\n",
         expect![[
-            r#"FOLDER/small.yaml: line 18, column 32: "Strange" is not a fault kind; the kinds are: RetryExceedLimit, ResourceGeneric, ResourceNotFound, ResourceConflict, ResourceMutation, ResourcePermission, UnsupportedResourceOperation, ApiServerUnavailable, ConfigstoreUnavailable, SecretstoreUnavailable, HttpUnavailable, ExtensionUnavailable, OutcomeUnknown, NotSent"#
+            r#"FOLDER/small.yaml: line 17, column 32: "Strange" is not a fault kind; the kinds are: RetryExceedLimit, ResourceGeneric, ResourceNotFound, ResourceConflict, ResourceMutation, ResourcePermission, UnsupportedResourceOperation, ApiServerUnavailable, ConfigstoreUnavailable, SecretstoreUnavailable, HttpUnavailable, ExtensionUnavailable, OutcomeUnknown, NotSent"#
         ]],
     );
     check(

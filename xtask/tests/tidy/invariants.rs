@@ -134,6 +134,7 @@ fn no_new_file_takes_unreadable_json_for_a_default() {
             host/src/effects/endpoints/login/oauth.rs
             host/src/machine/state_records.rs
             host/src/rollout/last_good/bytes.rs
+            host/src/sets/inventory/notes.rs
             host/src/sets/inventory/receipts.rs
             host/src/telemetry/redaction/sources.rs
             host/src/testplane/support/faulty_api.rs
@@ -345,10 +346,12 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/src/restore/unclaimed.rs
             host/src/run/object_status.rs
             host/src/sets/actions.rs
+            host/src/sets/claims.rs
             host/src/sets/inspection.rs
             host/src/sets/permissions.rs
             host/src/sets/pre_terminate.rs
             host/src/sets/recorder.rs
+            host/src/sets/set_run/deletion.rs
             host/src/sets/set_run/reconcile.rs
             host/src/sets/stores/actions.rs
             host/src/sets/stores/mod.rs

@@ -9576,7 +9576,8 @@ spec:
                 default: ""
                 description: |-
                   The state of the set: Progressing, Ready, Failed, Unconfirmed, Suspended, Drifted, Untended, Deleting or Kept. Unconfirmed means that a
-                  prune needs your confirmation. Kept means that the termination policy blocks the deletion.
+                  prune needs your confirmation. Kept means that the termination policy blocks the deletion. Witness marks an empty ObjectSet
+                  from which the host learns of a deletion with `--cascade=orphan`.
                 type: string
               waitingFor:
                 default: ""

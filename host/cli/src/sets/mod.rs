@@ -4,6 +4,7 @@
 //! describes one member. The set's inventory lists the members.
 
 mod drawing;
+mod kept;
 
 use std::process::ExitCode;
 
@@ -35,6 +36,13 @@ enum View {
         /// List only sets that are not ready.
         #[arg(long)]
         unready: bool,
+        #[command(flatten)]
+        scope: ScopeArgs,
+        #[command(flatten)]
+        output: OutputArgs,
+    },
+    /// List the claims, volumes, snapshots and Secrets that have left a set, and still exist.
+    Kept {
         #[command(flatten)]
         scope: ScopeArgs,
         #[command(flatten)]
@@ -74,6 +82,12 @@ pub fn sets(args: &SetsArgs) -> anyhow::Result<ExitCode> {
                 output,
             } => {
                 list(client, scope.namespace(client), *unready)
+                    .await?
+                    .print(*output)?;
+                return Ok(ExitCode::SUCCESS);
+            }
+            View::Kept { scope, output } => {
+                kept::list(client, scope.namespace(client))
                     .await?
                     .print(*output)?;
                 return Ok(ExitCode::SUCCESS);

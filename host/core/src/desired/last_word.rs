@@ -44,14 +44,6 @@ pub fn has_new_generation(owner: &Value, reported: Option<i64>) -> bool {
     reported.is_none_or(|reported| !(generation - deletion..=generation).contains(&reported))
 }
 
-/// Returns whether an owner has had a generation between the reported one and its current one. No handler can be asked about that.
-#[must_use]
-pub fn has_skipped_generation(owner: &Value, reported: Option<i64>) -> bool {
-    let generation = field::at(owner, "/metadata/generation").and_then(Value::as_i64);
-    let deletion = i64::from(field::at(owner, "/metadata/deletionTimestamp").is_some());
-    generation.is_some_and(|now| reported.is_none_or(|reported| now - deletion > reported + 1))
-}
-
 /// How far a handler's answer may change the safeguards of a set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Authority {
@@ -165,8 +157,6 @@ mod tests {
         let deleted = json!({"metadata": {"generation": 5, "deletionTimestamp": "now"}});
         let changed = [Some(5), Some(4), Some(3), None].map(|at| has_new_generation(&deleted, at));
         assert_eq!(changed, [false, false, true, true]);
-        let skipped = [Some(3), Some(2), None].map(|at| has_skipped_generation(&deleted, at));
-        assert_eq!(skipped, [false, true, true]);
         assert!(has_new_generation(
             &json!({"metadata": {"generation": 5}}),
             Some(4)

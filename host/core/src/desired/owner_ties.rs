@@ -1,7 +1,7 @@
 //! Cuts the ties that an entry must not have to its owner.
 //!
-//! The garbage collector deletes whatever refers to a deleted owner, whatever the policy of its set says. A member that the set may keep
-//! therefore gets no such reference.
+//! The garbage collector deletes whatever refers to a deleted owner, whatever the policy of its set says. A member that holds data, or
+//! that the set may keep, therefore gets no such reference.
 
 use serde_json::Value;
 
@@ -10,28 +10,38 @@ use super::marks::{self, RESERVED};
 use super::{Content, DesiredSet, Termination, normalize};
 use crate::document::Document;
 use crate::field::text;
+use crate::graph::data::Holding;
 use crate::graph::deletion::TerminationPolicy;
 use crate::graph::entry::OnDelete;
+use crate::graph::member::MemberKey;
 use crate::graph::object;
 
-/// Returns whether a deletion of the owner may keep a member. `policy` is `None` if it is unknown until then.
-///
-/// `KeepVolumes` counts for all members, because a workload can take its claims along. A container stays if its contents protect it.
-#[must_use]
-pub fn may_keep(
-    policy: Option<TerminationPolicy>,
-    on_delete: OnDelete,
-    is_container: bool,
-) -> bool {
-    is_container
-        || !matches!(
-            (policy, on_delete),
-            (Some(TerminationPolicy::Delete), OnDelete::WithOwner)
-                | (
-                    Some(TerminationPolicy::WipeOut),
-                    OnDelete::WithOwner | OnDelete::OnlyUnderWipeOut
-                )
-        )
+/// What a set says about the deletion of its members.
+#[derive(Debug, Clone, Copy)]
+pub struct Ties {
+    /// The policy, or `None` if it is unknown until the deletion.
+    pub policy: Option<TerminationPolicy>,
+    /// True if requests precede the deletion.
+    pub has_pre_terminate: bool,
+}
+
+impl Ties {
+    /// Returns whether a member may refer to its owner, because it holds no data and certainly goes with that owner at once.
+    ///
+    /// A Job may go before a last backup. Changing its entry would run an expired one again.
+    #[must_use]
+    pub fn allows_reference(self, key: &MemberKey, on_delete: OnDelete) -> bool {
+        Holding::of(key) == Holding::Nothing
+            && (!self.has_pre_terminate || key.group_kind() == ("batch", "Job"))
+            && matches!(
+                (self.policy, on_delete),
+                (Some(TerminationPolicy::Delete), OnDelete::WithOwner)
+                    | (
+                        Some(TerminationPolicy::WipeOut),
+                        OnDelete::WithOwner | OnDelete::OnlyUnderWipeOut
+                    )
+            )
+    }
 }
 
 /// Returns whether an object has an owner reference to this uid.
@@ -77,6 +87,10 @@ impl DesiredSet {
             Some(Termination::Path(_)) => None,
             None => (!is_partial).then(TerminationPolicy::default),
         };
+        let ties = Ties {
+            policy,
+            has_pre_terminate: !self.pre_terminate.is_empty(),
+        };
         let owner = (owner.as_str().contains(marks::NONCE)
             || owner.as_str().contains(marks::PART_OF))
         .then(|| owner.to_value());
@@ -90,10 +104,9 @@ impl DesiredSet {
                 continue;
             }
             let mut object = document.to_value();
-            let is_container =
-                object::describe(&object).is_ok_and(|found| found.key.is_container());
-            let mut has_changed = may_keep(policy, entry.on_delete, is_container)
-                && remove_reference(&mut object, uid);
+            let is_allowed = object::describe(&object)
+                .is_ok_and(|found| ties.allows_reference(&found.key, entry.on_delete));
+            let mut has_changed = !is_allowed && remove_reference(&mut object, uid);
             if let Some(owner) = &owner {
                 has_changed |= remove_copied_marks(&mut object, owner);
             }
@@ -137,6 +150,19 @@ mod tests {
 
     #[test]
     fn only_a_member_that_certainly_goes_with_its_owner_may_refer_to_it() {
+        let allows = |policy, has_pre_terminate, (group, kind): (&str, &str), on_delete| {
+            let key = MemberKey::Kubernetes {
+                group: group.into(),
+                kind: kind.into(),
+                namespace: String::new(),
+                name: "db".into(),
+            };
+            Ties {
+                policy,
+                has_pre_terminate,
+            }
+            .allows_reference(&key, on_delete)
+        };
         for (policy, on_delete, is_kept) in [
             (Some(Delete), OnDelete::WithOwner, false),
             (Some(WipeOut), OnDelete::OnlyUnderWipeOut, false),
@@ -146,12 +172,19 @@ mod tests {
             (Some(DoNotTerminate), OnDelete::WithOwner, true),
             (None, OnDelete::WithOwner, true),
         ] {
-            assert_eq!(
-                may_keep(policy, on_delete, false),
-                is_kept,
-                "{policy:?} {on_delete:?}"
-            );
+            let is_allowed = allows(policy, false, ("", "ConfigMap"), on_delete);
+            assert_eq!(is_allowed, !is_kept, "{policy:?} {on_delete:?}");
         }
-        assert!(may_keep(Some(Delete), OnDelete::WithOwner, true));
+        for (has_pre_terminate, kind) in [
+            (true, ("", "ConfigMap")),
+            (false, ("", "Namespace")),
+            (false, ("", "Secret")),
+            (false, ("", "PersistentVolumeClaim")),
+            (false, ("apps", "StatefulSet")),
+            (false, ("example.com", "Database")),
+        ] {
+            let is_allowed = allows(Some(Delete), has_pre_terminate, kind, OnDelete::WithOwner);
+            assert!(!is_allowed, "{kind:?}");
+        }
     }
 }

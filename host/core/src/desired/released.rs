@@ -11,7 +11,7 @@ use crate::field_manager;
 use crate::request::ObjectRef;
 
 /// The annotation with the note.
-const ANNOTATION: &str = "configurator.dev/released";
+pub const ANNOTATION: &str = "configurator.dev/released";
 
 /// The text between a note and its seal.
 const SEAL: &str = " seal=";
@@ -21,7 +21,7 @@ const SEAL: &str = " seal=";
 pub struct Releaser<'a> {
     /// The name of the Configurator.
     pub configurator: &'a ObjectRef,
-    /// The uid of the set's owner.
+    /// The uid of the set's owner. In the note on a key that stays with its data, this is the owner's `NAMESPACE/NAME`.
     pub owner: &'a str,
 }
 
@@ -66,6 +66,13 @@ impl Releaser<'_> {
         marks::annotation(object, ANNOTATION)
             .is_some_and(|note| note == self.sealed_note(text(object, "/metadata/uid"), seal))
     }
+}
+
+/// Returns the owner that a sealed note names, without checking the seal.
+#[must_use]
+pub fn owner_in(note: &str) -> Option<&str> {
+    let (note, _) = note.split_once(SEAL)?;
+    note.split(' ').find_map(|part| part.strip_prefix("owner="))
 }
 
 /// Adds a note to an object.

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::field_paths::{ManagedField, children, find, position, records};
 use crate::field::{at, text};
-use crate::graph::deletion::TerminationPolicy;
+use crate::graph::data::Holding;
 use crate::graph::member::MemberKey;
 use crate::graph::pods::is_workload;
 use crate::request::PropagationPolicy;
@@ -28,11 +28,11 @@ enum Cascade {
 
 impl Cascade {
     fn of(key: &MemberKey) -> Self {
-        match key.group_kind() {
-            _ if key.is_volume() => Self::Storage,
-            ("apps", "StatefulSet") => Self::PodsAndClaims,
-            ("", "ConfigMap" | "Secret") => Self::Keys,
-            (group, _) if group.contains('.') && !group.ends_with(".k8s.io") => Self::Unknown,
+        match (Holding::of(key), key.group_kind()) {
+            (Holding::Volume, _) => Self::Storage,
+            (Holding::Claims, _) => Self::PodsAndClaims,
+            (_, ("", "ConfigMap" | "Secret")) => Self::Keys,
+            (Holding::Custom, _) => Self::Unknown,
             _ => Self::Replaceable,
         }
     }
@@ -45,7 +45,7 @@ pub enum Purpose {
     /// The host creates the member again.
     Replacement,
     /// The entry or the owner is gone.
-    Removal(TerminationPolicy),
+    Removal,
 }
 
 /// The reason why a member must stay.
@@ -53,16 +53,16 @@ pub enum Purpose {
 #[non_exhaustive]
 pub enum Loss {
     /// A volume or a snapshot would go.
-    #[error("its data would be lost; revert the change, or move the data and delete it yourself")]
+    #[error(
+        "its data would be lost; revert the change, or give the object another name and move the data"
+    )]
     Storage,
     /// A key would go that the entry omits or ignores.
-    #[error(
-        "the value of its key {0:?} would be lost; put that value into the entry, or delete the object yourself"
-    )]
+    #[error("the value of its key {0:?} would be lost; put that value into the entry")]
     Key(String),
     /// The new StatefulSet could neither adopt the Pods nor create others with their names.
     #[error(
-        "the new selector does not match its Pods; first add the new labels to the Pod template alone, or delete it yourself"
+        "the new selector does not match its Pods; first add the new labels to the Pod template alone"
     )]
     Pods,
     /// The new StatefulSet would try forever to add a volume to the running Pods.
@@ -70,11 +70,6 @@ pub enum Loss {
         "its Pods cannot get the volume of a new claim template; delete it with `--cascade=orphan`, and then delete its Pods one by one"
     )]
     Volumes,
-    /// The claims of a StatefulSet would go.
-    #[error(
-        "its claims would go with it, although the termination policy is KeepVolumes; set its `persistentVolumeClaimRetentionPolicy.whenDeleted` to `Retain`, or delete it yourself"
-    )]
-    Claims,
 }
 
 impl Purpose {
@@ -86,7 +81,7 @@ impl Purpose {
             // A foreground deletion never ends if an operator keeps recreating the dependents of its custom object.
             (Cascade::Unknown, _) => PropagationPolicy::Background,
             // Only Pods are worth the wait in the queue of the garbage collector.
-            (_, Self::Removal(_)) if !is_workload(key) => PropagationPolicy::Background,
+            (_, Self::Removal) if !is_workload(key) => PropagationPolicy::Background,
             _ => PropagationPolicy::Foreground,
         }
     }
@@ -99,9 +94,6 @@ impl Purpose {
             (
                 Cascade::PodsAndClaims | Cascade::Storage | Cascade::Keys,
                 Self::Replacement
-            ) | (
-                Cascade::PodsAndClaims,
-                Self::Removal(TerminationPolicy::KeepVolumes)
             )
         )
     }
@@ -117,13 +109,6 @@ impl Purpose {
         let has = |pointer: &str| at(live, pointer).is_some();
         match (Cascade::of(key), successor) {
             _ if !self.is_guarded(key) => None,
-            (Cascade::PodsAndClaims, None) => {
-                let deletes = text(
-                    live,
-                    "/spec/persistentVolumeClaimRetentionPolicy/whenDeleted",
-                ) == "Delete";
-                (deletes && has("/spec/volumeClaimTemplates")).then_some(Loss::Claims)
-            }
             (Cascade::PodsAndClaims, Some(successor)) => {
                 let has_pods = at(live, "/spec/replicas").is_none_or(|count| count != 0);
                 let adds_claim = !claim_names(successor.created).is_subset(&claim_names(live));
@@ -296,10 +281,7 @@ mod tests {
             ("Service", [Foreground, Background]),
             ("StatefulSet.example.org", [Background; 2]),
         ] {
-            let purposes = [
-                Purpose::Replacement,
-                Purpose::Removal(TerminationPolicy::Delete),
-            ];
+            let purposes = [Purpose::Replacement, Purpose::Removal];
             assert_eq!(
                 purposes.map(|purpose| purpose.propagation(&key(kind))),
                 expected,
@@ -380,22 +362,6 @@ mod tests {
                 Purpose::Replacement.loss(&key(kind), &live, Some(&successor)),
                 expected,
                 "{kind} {live}"
-            );
-        }
-    }
-
-    #[test]
-    fn keep_volumes_covers_the_claims_of_a_stateful_set() {
-        use TerminationPolicy::{Delete, KeepVolumes};
-        for (policy, when_deleted, expected) in [
-            (KeepVolumes, "Delete", Some(Loss::Claims)),
-            (KeepVolumes, "Retain", None),
-            (Delete, "Delete", None),
-        ] {
-            let live = json!({"spec": {"volumeClaimTemplates": [{}], "persistentVolumeClaimRetentionPolicy": {"whenDeleted": when_deleted}}});
-            assert_eq!(
-                Purpose::Removal(policy).loss(&key("StatefulSet.apps"), &live, None),
-                expected
             );
         }
     }

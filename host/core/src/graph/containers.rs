@@ -13,8 +13,8 @@ const MAX_NAMED_KINDS: usize = 5;
 /// The facts about a container that a set is about to delete.
 #[derive(Debug, Clone)]
 pub struct Facts {
-    /// True for a Namespace, and false for a definition.
-    pub is_namespace: bool,
+    /// True if the owner's namespace is being deleted, so that nothing may wait for a list.
+    pub is_hurried: bool,
     /// The reason for the deletion.
     pub occasion: Occasion,
     /// True if the owner carries the [`confirmation`] of this deletion.
@@ -74,8 +74,6 @@ pub enum Fate {
 pub enum Verdict {
     /// The host deletes the container.
     Delete,
-    /// The host deletes the container, and warns that it could not check all contents.
-    DeleteUnchecked(Obstacle),
     /// The container leaves the set and stays.
     Release(Obstacle),
     /// The container stays a member until a person confirms its deletion, or the obstacle goes.
@@ -119,10 +117,7 @@ pub fn decide(facts: &Facts) -> Verdict {
         return Verdict::Delete;
     };
     match (facts.occasion, &obstacle) {
-        // No printed role can list a whole Namespace.
-        (Occasion::Termination(_), Obstacle::Forbidden(_)) if facts.is_namespace => {
-            Verdict::DeleteUnchecked(obstacle)
-        }
+        (Occasion::Termination(_), _) if facts.is_hurried => Verdict::Release(obstacle),
         // A release is final, and the next list may succeed.
         (Occasion::Termination(_), Obstacle::Unlisted(_))
         | (Occasion::Recreation, Obstacle::Survivor(_)) => Verdict::Fail(obstacle),

@@ -91,7 +91,20 @@ pub fn delete(input: &DeletionInput<'_>) -> Deletion {
     }
     let (mut actions, mut wake) = (Vec::new(), Wake::default());
     let mut budget = Budget::new(input.parallel, input.members);
-    let members = removal.run(input.members, &mut actions, &mut budget, &mut wake);
+    let members = match input.members.first_drain() {
+        None => removal.run(input.members, &mut actions, &mut budget, &mut wake),
+        Some((key, drain)) => {
+            wake.at(drain.look_at);
+            let reason = format!("its deletion waits {}", drain.holder.condition(key));
+            let mut members = removal.release(input.members, &mut actions, &mut budget, &mut wake);
+            for (_, state) in &mut members {
+                if *state == RemovalState::Deferred {
+                    *state = RemovalState::Waiting(reason.clone());
+                }
+            }
+            members
+        }
+    };
     let is_progressing = members
         .iter()
         .any(|(_, state)| matches!(state, RemovalState::Busy | RemovalState::Waiting(_)));

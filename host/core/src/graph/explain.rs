@@ -4,11 +4,9 @@ use std::borrow::Cow;
 
 use super::Graph;
 use super::labels::hook_name;
-use super::member::MemberKey;
 use super::members::Members;
 use super::plan::{EntryState, Plan, SetState};
 use super::removal::RemovalState;
-use super::standing::Holder;
 
 /// The maximum number of entry names in a reason. The reason omits the middle of a longer path.
 const MAX_NAMES: usize = 6;
@@ -19,7 +17,6 @@ impl Plan {
     pub fn waiting_prunes(&self, graph: &Graph, members: &Members) -> Option<String> {
         let deferred = (self.removals.iter()).filter(|(_, state)| *state == RemovalState::Deferred);
         let mut keys = deferred.map(|(key, _)| key);
-        let has_volume = keys.clone().any(MemberKey::is_volume);
         let first = keys.next()?;
         let subject = match keys.count() {
             0 => format!("the prune of {first} waits"),
@@ -39,12 +36,7 @@ impl Plan {
                 .find(|(entry, state)| is_wanted(state) && members.holds_prunes(&entry.key, state));
             found.map(|(entry, _)| format!("{subject} for the entry {:?}", entry.name))
         };
-        let advice = match has_volume {
-            true => {
-                "to move a member to another owner, set its `on-delete` to `retain` before you remove its entry"
-            }
-            false => "if it needs what an old member holds, set spec.sets.pruneEarly",
-        };
+        let advice = "if it needs what an old member holds, set spec.sets.pruneEarly";
         let for_pods =
             |workload| format!("{subject} until {workload} has no Pod of an older template");
         // The advice would harm old Pods.
@@ -55,11 +47,7 @@ impl Plan {
             })
             .or_else(|| {
                 let (workload, drain) = members.first_drain()?;
-                let wait = for_pods(workload);
-                Some(match &drain.holder {
-                    Holder::Pod(pod) => format!("{wait}; the Pod {pod} is terminating"),
-                    Holder::Job(job) => format!("{wait}; wait for its Job {job}, or delete it"),
-                })
+                Some(format!("{subject} {}", drain.holder.condition(workload)))
             })
             .or_else(|| holder(|state| matches!(state, EntryState::Waiting(_))))
             .or_else(for_canary)

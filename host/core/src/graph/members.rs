@@ -153,7 +153,8 @@ impl Members {
         member: &Member,
         policy: super::deletion::TerminationPolicy,
     ) -> bool {
-        super::removal::is_retained(key, member.facts.on_delete, policy)
+        let is_pruned = member.removed_in.is_some();
+        !super::data::Leaving { policy, is_pruned }.lets_go(key, member.facts.on_delete)
             || self.standing(key).is_some_and(|standing| standing.is_kept)
     }
 
@@ -188,7 +189,7 @@ impl Members {
     }
 
     /// Forgets the drains that have expired.
-    pub(super) fn expire_drains(&mut self, now: Timestamp) {
+    pub fn expire_drains(&mut self, now: Timestamp) {
         self.standings.retain(|_, standing| {
             standing.drain.take_if(|drain| drain.look_at <= now);
             *standing != Standing::default()

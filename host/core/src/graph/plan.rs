@@ -171,8 +171,12 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
         let (member, observation) = (known.member.as_ref(), &known.observation);
         let standing = members.standing(&entry.key);
         let on_existing = match standing {
-            // The inventory itself vouches for a released key or secret.
-            Some(standing) if standing.is_released && entry.key.partition().is_none() => {
+            // The inventory itself vouches for a key or a secret that it lists with a uid.
+            Some(standing)
+                if standing.is_released
+                    && (entry.key.partition().is_none()
+                        || member.is_none_or(|it| it.uid.is_none())) =>
+            {
                 OnExisting::Adopt
             }
             _ => entry.on_existing,
@@ -490,10 +494,10 @@ fn ownership_of(
             Ownership::Ours { is_labeled: false }
         }
         (MemberOwner::ThisSet { .. }, _) => Ownership::Foreign(format!(
-            "{key} carries the labels of this set, but is missing from its inventory; to keep it, remove its labels `applyset.kubernetes.io/part-of` and `configurator.dev/configurator`, and set `on-existing` to `adopt`; otherwise delete it"
+            "{key} carries the labels of this set, but is missing from its inventory; remove its labels `applyset.kubernetes.io/part-of` and `configurator.dev/configurator`, and set `on-existing` to `adopt`"
         )),
         (MemberOwner::Other(owner), _) => Ownership::Foreign(format!(
-            "{key} belongs to {owner}; remove it from that owner or from this set"
+            "{key} belongs to {owner}; remove it from this set, or move it: set `on-delete` to `retain` there, and then remove that entry. If that set is gone, remove the label `applyset.kubernetes.io/part-of`"
         )),
         (MemberOwner::Unowned, Some(member)) if has_uid(member) => {
             Ownership::Ours { is_labeled: false }
@@ -617,7 +621,7 @@ fn step(
         Ownership::Unowned => match (on_existing, member) {
             (OnExisting::Refuse, _) => {
                 return Step::Failed(format!(
-                    "{} exists and belongs to no set; delete it, or set `on-existing` to `adopt`",
+                    "{} exists and belongs to no set; set `on-existing` to `adopt`, or choose another name",
                     entry.key
                 ));
             }
@@ -662,12 +666,14 @@ fn step_after_rejection(
         && is_labeled
         && entry.on_immutable == OnImmutable::Recreate
     {
+        let leaving = super::data::Leaving {
+            policy: input.policy,
+            is_pruned: false,
+        };
         return Some(match input.pruning {
-            _ if entry.key.is_volume()
-                && super::removal::is_retained(&entry.key, entry.on_delete, input.policy) =>
-            {
+            _ if entry.key.is_volume() && !leaving.lets_go(&entry.key, entry.on_delete) => {
                 Step::Failed(format!(
-                    "{} is retained, so the host does not recreate it; revert the change, or delete it yourself: {}",
+                    "{} is retained, so the host does not recreate it; revert the change, or give the object another name: {}",
                     entry.key, rejection.message
                 ))
             }

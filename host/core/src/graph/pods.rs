@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
+use super::data::Holding;
 use super::member::MemberKey;
 use super::standing::{Drain, Holder};
 use crate::field::{self, text};
@@ -77,8 +78,14 @@ pub fn is_workload(key: &MemberKey) -> bool {
     WORKLOADS.contains(&key.group_kind())
 }
 
+/// Returns whether a member is a workload, or a custom object, whose operator may run Pods for it.
+pub(super) fn may_run_pods(key: &MemberKey) -> bool {
+    is_workload(key) || Holding::of(key) == Holding::Custom
+}
+
 /// Returns whether a Pod can need a member that its workload's latest template no longer names. A claim even waits for its Pods.
-pub(super) fn is_pod_input(key: &MemberKey) -> bool {
+#[must_use]
+pub fn is_pod_input(key: &MemberKey) -> bool {
     matches!(
         key.group_kind(),
         (
@@ -113,6 +120,47 @@ pub fn draining(pods: &[Value], now: Timestamp) -> Option<Drain> {
         holder: Holder::Pod(text(pod, "/metadata/name").to_owned()),
         look_at: now.after(pause_after(drained)).min(deadline),
     })
+}
+
+/// Returns the wait for a Pod that uses one of these members. A Pod that does not terminate counts only before `grace_end`, because the
+/// garbage collector may not have reached it yet.
+#[must_use]
+pub fn user_of<'k>(
+    pod: &Value,
+    inputs: &[&'k MemberKey],
+    (now, grace_end): (Timestamp, Timestamp),
+) -> Option<(&'k MemberKey, Drain)> {
+    let end = Some(deadline_of(pod).unwrap_or(grace_end)).filter(|end| *end > now)?;
+    let input = inputs.iter().find(|key| {
+        let fields: &[&str] = match key.group_kind().1 {
+            "ConfigMap" => &["configMap", "configMapRef", "configMapKeyRef"],
+            "Secret" => &["secret", "secretRef", "secretKeyRef"],
+            "ServiceAccount" => &["serviceAccountName"],
+            _ => &[],
+        };
+        key.namespace() == text(pod, "/metadata/namespace")
+            && pod
+                .get("spec")
+                .is_some_and(|spec| names(spec, fields, key.name()))
+    })?;
+    let drain = Drain {
+        holder: Holder::User(text(pod, "/metadata/name").to_owned()),
+        look_at: now.after(DRAIN_PAUSES.0 * 2).min(end),
+    };
+    Some((input, drain))
+}
+
+/// Returns whether one of these fields, at any depth, refers to an object with this name.
+fn names(value: &Value, fields: &[&str], name: &str) -> bool {
+    match value {
+        Value::Array(items) => items.iter().any(|item| names(item, fields, name)),
+        Value::Object(all) => all.iter().any(|(field, value)| {
+            let found = ["", "/name", "/secretName"].map(|path| value.pointer(path));
+            fields.contains(&field.as_str()) && found.into_iter().flatten().any(|it| it == name)
+                || names(value, fields, name)
+        }),
+        _ => false,
+    }
 }
 
 /// Returns an active Job that a CronJob may have started before its latest change. A later Job holds nothing, so Jobs that overlap cannot

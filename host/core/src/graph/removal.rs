@@ -1,7 +1,7 @@
 //! Deletes [set members](crate::desired) in waves. A wave is a group of members that the host may delete concurrently.
 
+use super::data::{Holding, Leaving};
 use super::deletion::TerminationPolicy;
-use super::entry::OnDelete;
 use super::member::{Member, MemberKey};
 use super::members::{KnownMember, Members};
 use super::observation::{Observation, Presence, RetryStatus};
@@ -104,10 +104,9 @@ impl<'a> Removal<'a> {
         budget: &mut Budget,
         wake: &mut Wake,
     ) -> Vec<(MemberKey, RemovalState)> {
-        let policy = self.policy;
         let (retained, others) = std::mem::take(&mut self.members)
             .into_iter()
-            .partition(|(key, member, _)| is_retained(key, member.facts.on_delete, policy));
+            .partition(|(key, member, _)| !self.lets_go(key, member));
         let others = Self {
             members: others,
             ..self
@@ -127,31 +126,49 @@ impl<'a> Removal<'a> {
         wake: &mut Wake,
     ) -> Vec<(MemberKey, RemovalState)> {
         self.sort();
-        let deleted = self.members.iter().filter(|(key, member, _)| {
-            !all.retains(key, member, self.policy) && all.hold(key).is_none()
-        });
-        let workloads = deleted
-            .clone()
-            .filter(|(key, ..)| self.is_prune && pods::is_workload(key));
+        let retains =
+            |key, member| !self.lets_go(key, member) || all.retains(key, member, self.policy);
+        let deleted = (self.members.iter())
+            .filter(|(key, member, _)| !retains(key, member) && all.hold(key).is_none());
+        let workloads = deleted.clone().filter(|(key, ..)| pods::may_run_pods(key));
         let last_workload = workloads.map(|(_, member, _)| member.rank()).max();
-        // The Pods of a pruned workload may need any other member of its wave, and the inputs that earlier versions have removed.
-        let wave_of = |key: &MemberKey, member: &Member| match last_workload {
-            Some(last) if pods::is_pod_input(key) && member.rank().0 < last.0 => (last, true),
-            _ => (member.rank(), self.is_prune && !pods::is_workload(key)),
+        // The Pods of a workload may need the inputs of its wave, and those that earlier versions have removed.
+        let place_of = |key: &MemberKey, member: &Member| match last_workload {
+            Some(last) if pods::is_pod_input(key) && member.rank().0 < last.0 => (last, 1),
+            _ => {
+                let follows = pods::is_pod_input(key) || self.is_prune && !pods::may_run_pods(key);
+                (member.rank(), u8::from(follows))
+            }
+        };
+        // The fate of a key depends on what the other members leave behind, and that of a container on the keys in it.
+        let is_key = |key| all.standing(key).is_some_and(|standing| standing.is_key);
+        let needs_keys = |(key, ..): &&(&MemberKey, _, _)| Holding::of(key).needs_keys();
+        let last_data = (deleted.clone().filter(needs_keys))
+            .map(|(key, member, _)| place_of(key, member).0)
+            .max()
+            .filter(|_| deleted.clone().any(|(key, ..)| is_key(key)));
+        let wave_of = |key, member| match last_data {
+            Some(last) if is_key(key) => place_of(key, member).max((last, 2)),
+            Some(last) if key.is_container() => place_of(key, member).max((last, 3)),
+            _ => place_of(key, member),
         };
         let first = deleted
-            .map(|(key, member, _)| (*key, wave_of(key, member)))
+            .map(|(key, member, _)| (*key, wave_of(*key, *member)))
             .min_by_key(|(_, wave)| *wave);
+        let unreleased =
+            (self.members.iter().filter(needs_keys)).find(|(key, member, _)| retains(key, member));
         let mut states = Vec::with_capacity(self.members.len());
         for (key, member, observation) in &self.members {
-            let retains = all.retains(key, member, self.policy);
-            let state = match first {
-                Some((blocker, wave)) if !retains && wave_of(key, member) > wave => {
-                    RemovalState::Blocked {
-                        by: blocker.clone(),
-                    }
-                }
-                _ => self.step(
+            let retains = retains(key, member);
+            let blocker = match (first, unreleased) {
+                _ if retains => None,
+                (Some((blocker, wave)), _) if wave_of(*key, *member) > wave => Some(blocker),
+                (_, Some((blocker, ..))) if is_key(key) => Some(*blocker),
+                _ => None,
+            };
+            let state = match blocker {
+                Some(by) => RemovalState::Blocked { by: by.clone() },
+                None => self.step(
                     (key, member, observation),
                     (retains, all.standing(key)),
                     actions,
@@ -162,6 +179,14 @@ impl<'a> Removal<'a> {
             states.push(((*key).clone(), state));
         }
         states
+    }
+
+    fn lets_go(&self, key: &MemberKey, member: &Member) -> bool {
+        let leaving = Leaving {
+            policy: self.policy,
+            is_pruned: self.is_prune || member.removed_in.is_some(),
+        };
+        leaving.lets_go(key, member.facts.on_delete)
     }
 
     fn sort(&mut self) {
@@ -227,6 +252,8 @@ impl<'a> Removal<'a> {
         }
         if retains {
             budget.spend(actions, || Action::Release(key.clone(), uid()));
+        } else if present.is_terminating && standing.is_some_and(|it| it.awaits_entry) {
+            budget.spend(actions, || Action::Delete(key.clone(), uid()));
         } else if present.is_terminating {
             return RemovalState::Waiting(format!(
                 "{key} is being deleted; its finalizers are not complete"
@@ -237,15 +264,5 @@ impl<'a> Removal<'a> {
             budget.spend(actions, || Action::Delete(key.clone(), uid()));
         }
         RemovalState::Busy
-    }
-}
-
-/// Returns whether the host retains a member after the deletion of its owner or its entry.
-#[must_use]
-pub(crate) fn is_retained(key: &MemberKey, on_delete: OnDelete, policy: TerminationPolicy) -> bool {
-    match on_delete {
-        OnDelete::Retain => true,
-        OnDelete::OnlyUnderWipeOut => policy != TerminationPolicy::WipeOut,
-        OnDelete::WithOwner => policy == TerminationPolicy::KeepVolumes && key.is_volume(),
     }
 }

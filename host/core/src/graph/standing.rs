@@ -19,6 +19,10 @@ pub struct Standing {
     pub needs_repair: bool,
     /// True if a mark on the member itself retains it.
     pub is_kept: bool,
+    /// True if the member leaves the set, and is a [key](super::data::is_key).
+    pub is_key: bool,
+    /// True if the member is being deleted, and has yet to get its newest entry.
+    pub awaits_entry: bool,
     /// True if the set has [released](crate::desired::released) the member, and may take it back.
     pub is_released: bool,
     /// True if only the inventory proves that release, because the note on the object has no seal.
@@ -42,13 +46,39 @@ pub struct Drain {
     pub look_at: Timestamp,
 }
 
-/// The name of an object that may need the members of an older template.
+/// What may still need the members that leave.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Holder {
     /// A terminating Pod.
     Pod(String),
     /// An active Job of a CronJob.
     Job(String),
+    /// A Pod that still uses this member, after the deletion of a custom object.
+    User(String),
+    /// The Pods that the host may not list.
+    Unseen,
+    /// This member has no status, although the one that it may replace has.
+    Predecessor(Box<super::member::MemberKey>),
+}
+
+impl Holder {
+    /// Continues a sentence that ends with "waits". `member` has the drain.
+    #[must_use]
+    pub fn condition(&self, member: &super::member::MemberKey) -> String {
+        let for_pods = format!("until {member} has no Pod of an older template");
+        match self {
+            Self::Pod(pod) => format!("{for_pods}; the Pod {pod} is terminating"),
+            Self::Job(job) => format!("{for_pods}; wait for its Job {job}, or delete it"),
+            Self::User(pod) => format!("until the Pod {pod}, which uses {member}, has ended"),
+            Self::Unseen => format!(
+                "{for_pods}, but the host lacks the verb `list` for pods in {}; apply the output of `configurator rbac`",
+                member.namespace()
+            ),
+            Self::Predecessor(old) => format!(
+                "until {member} has a status, as {old} does; if it will never get one, set its `ready-when` to `exists`"
+            ),
+        }
+    }
 }
 
 /// An incomplete rollout. The old Pods may need members that have lost their entries, so the set prunes nothing.

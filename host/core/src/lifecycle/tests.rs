@@ -42,6 +42,7 @@ fn full() -> ObjectRecord<Units> {
             is_due: true,
             is_doubted: true,
         },
+        cleanup: CleanupState::Open,
         mark: NonZeroU64::new(1),
         has_stale_managers: true,
         set: SetFacts {

@@ -32,6 +32,14 @@ pub struct ObjectObservation {
     pub appeared_at: Option<Timestamp>,
 }
 
+impl crate::run::RunMember {
+    /// Returns whether the queue knows only the name and the uid of this deleted object, because no watch has shown it.
+    #[must_use]
+    pub fn is_stub(&self) -> bool {
+        self.content == ContentDigest::default()
+    }
+}
+
 impl<R> Queue<R> {
     /// Starts a listing of a namespace, or of all namespaces if `namespace` is empty. Objects that the listing omits count as deleted.
     pub fn list(&mut self, namespace: &str) {
@@ -160,10 +168,9 @@ impl<R> Queue<R> {
                 self.timer(at, Timer::Overdue(key.clone(), uid));
             }
         }
-        if let Some((ticks, live)) = ticks.zip(self.live_mut(&key).filter(|live| !live.is_deleting))
-        {
+        if let Some((ticks, live)) = ticks.zip(self.live_mut(&key)) {
             live.exists_since = ticks.exists_since;
-            if let Some(tick) = ticks.missed {
+            if let Some(tick) = ticks.missed.filter(|_| !live.is_deleting) {
                 live.request_tick(tick);
             }
         }

@@ -56,9 +56,11 @@ impl ObjectState {
         last_tick: Option<Timestamp>,
     ) {
         let is_deleted = member.event == WatchEvent::Deleted;
+        let exists_since = (self.live.as_ref().filter(|live| live.uid == member.uid))
+            .map_or_else(Timestamp::default, |live| live.exists_since);
+        let lived_through = last_tick.filter(|tick| exists_since < *tick);
         let live = self.live.as_mut().filter(|_| !is_deleted);
-        let period =
-            last_tick.filter(|tick| live.as_ref().is_some_and(|live| live.exists_since < *tick));
+        let period = lived_through.filter(|_| live.is_some());
         let tick = live.and_then(|live| live.due_tick.take());
         let (noted, object) = (self.next_cause.take(), self.next_dependency.take());
         self.cause = match tick {
@@ -90,6 +92,7 @@ impl ObjectState {
                 RunTrigger::Tick { time } => Some(time),
                 _ => period,
             },
+            lived_through: lived_through.filter(|_| is_deleted),
             trigger,
             serial: ticket.0,
             conflicted_at: None,

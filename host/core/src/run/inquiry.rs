@@ -3,31 +3,25 @@
 //! The host performs its calls and reads like those of any run, and passes each step through [`Run::judge`] first. The statuses, Events and
 //! writes of its handlers have no effect.
 
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use super::{Chain, Finish, Pause, Run, RunMember, RunStart, SetRequest, Step};
-use crate::desired::last_word::Authority;
+use super::{Chain, Finish, Pause, Run, RunMember, RunOrigin, RunStart, SetRequest, Step};
 use crate::fault::Reaction;
 use crate::machine::action::{Entry, Role};
 use crate::plan::Failure;
+use crate::request::SinkName;
 use crate::restore::Identity;
 use crate::result::RequestResult;
 use crate::retry::Attempts;
 use crate::time::Timestamp;
 
-/// The state of a run that is an inquiry.
-#[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Inquiry {
-    /// True if a read has found nothing.
-    has_missed: bool,
-}
-
 /// The end of an inquiry.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Answer {
-    /// The handler has returned this set.
-    Set(Arc<SetRequest>, Authority),
+    /// The handler has returned this set, after the reads with these names have found nothing.
+    Set(Arc<SetRequest>, BTreeSet<String>),
     /// There is no set to go by.
     None(Silence),
     /// A server or the host has failed, so the deletion waits.
@@ -84,7 +78,11 @@ impl Run {
                 Self::enter_leaf(&origin, start, &phase.name, entry, Vec::new(), now)
             }
         };
-        run.inquiry = Some(Inquiry::default());
+        run.is_inquiry = true;
+        run.set_origins(self.origins().map(|origin| RunOrigin {
+            period: origin.lived_through,
+            ..origin
+        }));
         run.add_known_secrets(&self.secrets);
         Ok((run, step))
     }
@@ -92,7 +90,7 @@ impl Run {
     /// Returns whether this run is an inquiry.
     #[must_use]
     pub const fn is_inquiry(&self) -> bool {
-        self.inquiry.is_some()
+        self.is_inquiry
     }
 
     /// Returns the answer of an inquiry, or the step if the host may perform it. That is a call, or requests that only read.
@@ -106,12 +104,7 @@ impl Run {
         };
         ControlFlow::Break(match (step, self.returned_set()) {
             (Step::Execute(_) | Step::Reconcile(_), Some(request)) => {
-                let has_missed = self.inquiry.is_some_and(|inquiry| inquiry.has_missed);
-                let authority = match has_missed || request.is_partial {
-                    true => Authority::OnlyProtects,
-                    false => Authority::Replaces,
-                };
-                Answer::Set(request.clone(), authority)
+                Answer::Set(request.clone(), self.missed_reads.clone())
             }
             (Step::Execute(plan), _) if plan.writes() => Answer::None(Silence::NeedsEffect),
             (step @ (Step::Call(_) | Step::Execute(_)), _) => return ControlFlow::Continue(step),
@@ -131,17 +124,31 @@ impl Run {
         })
     }
 
-    /// Notes whether the reads of an inquiry have found something.
+    /// Returns the names of the requests that have found nothing so far. Only a Configurator with sets has any.
+    #[must_use]
+    pub const fn missed_reads(&self) -> &BTreeSet<String> {
+        &self.missed_reads
+    }
+
+    /// Notes which requests have found nothing.
     pub(super) fn note_misses(&mut self, results: &[RequestResult]) {
-        if let Some(inquiry) = &mut self.inquiry {
-            inquiry.has_missed |= results.iter().any(|result| match &result.http_response {
+        for result in results.iter().filter(|_| self.configurator.sets.is_some()) {
+            let has_missed = match &result.http_response {
                 _ if result.error.is_some() => true,
                 Some(response) => response.status >= 300,
-                None => (result.query_objects.iter()).all(|found| {
-                    let found = found.to_value();
-                    found.is_null() || found.get("value").is_some_and(serde_json::Value::is_null)
+                None => (result.query_objects.iter()).all(|found| match result.sink {
+                    SinkName::Kubernetes => found.as_str() == "null",
+                    _ => {
+                        let found = found.to_value();
+                        found.is_null()
+                            || found.get("value").is_some_and(serde_json::Value::is_null)
+                    }
                 }),
-            });
+            };
+            match has_missed {
+                true => self.missed_reads.insert(result.request_name.clone()),
+                false => self.missed_reads.remove(&result.request_name),
+            };
         }
     }
 }

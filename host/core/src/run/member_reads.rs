@@ -2,7 +2,7 @@
 //!
 //! A handler reads a member by the name of its entry, and only the handler's output says which object a new or renamed entry has. So the
 //! host checks each returned set against the reads that found nothing or another object, before that output has an effect. If such an entry
-//! has an object after all, the run starts again, once, and its reads use the entries of the discarded set.
+//! has an object after all, the run starts again, and its reads use the entries of the discarded set.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,6 +16,9 @@ use crate::graph::entry::OnExisting;
 use crate::graph::member::MemberKey;
 use crate::output::invalid;
 use crate::time::Timestamp;
+
+/// The number of times that a run starts again. Each time reveals one more entry in a chain of entries that depend on members.
+const MAX_RESTARTS: u8 = 8;
 
 /// The object of each entry, and what the entry does if that object belongs to no set.
 pub type Targets = BTreeMap<String, (MemberKey, OnExisting)>;
@@ -31,6 +34,7 @@ pub struct MemberReads {
     pub targets: Option<Arc<Targets>>,
     /// True if the host has yet to check the returned set.
     pub(super) is_due: bool,
+    restarts: u8,
     /// True once the run has sent a write.
     pub(super) has_written: bool,
 }
@@ -102,19 +106,20 @@ impl Run {
         (self.set, self.plan) = (SetProgress::None, None);
         self.pending = Effects::default();
         let reads = &mut self.member_reads;
-        if reads.has_written || reads.targets.is_some() {
+        if reads.has_written || reads.restarts >= MAX_RESTARTS {
             let obstacle = match reads.has_written {
                 true => "the run has already sent a write",
-                false => "this is already the second call",
+                false => "the handler keeps naming other objects",
             };
             return self.refuse_output(invalid(format!(
                 "entry {entry:?}: {key} exists, but the handler's read of the member has not shown it, and {obstacle}; read the object with `get` instead of `member`"
             )));
         }
         reads.targets = Some(Arc::new(targets));
+        reads.restarts += 1;
         reads.got.clear();
         self.effects = Effects::default();
-        self.inquiry = self.inquiry.map(|_| super::inquiry::Inquiry::default());
+        self.missed_reads.clear();
         (self.taken_statuses, self.requeue_at) = (0, None);
         self.writes.clear();
         self.reads = super::names::Reads::default();

@@ -44,6 +44,8 @@ pub struct RunOrigin {
     pub repeats: u32,
     /// The latest tick that the object has lived through, whatever has started this run.
     pub(crate) period: Option<Timestamp>,
+    /// The same for the inquiry of a deletion, whose own run has no period.
+    pub(crate) lived_through: Option<Timestamp>,
     /// The content at the first attempt of a tick, if the object has changed since.
     pub(crate) first_content: Option<ContentDigest>,
     /// The end of the latest attempt that failed with a conflict.

@@ -292,6 +292,11 @@ impl Run {
         if self.members.len() > 1 {
             return Step::Finish(Finish::Split { failure });
         }
+        self.skip_phases()
+    }
+
+    /// Skips the remaining phases of a cleanup, and continues with the set.
+    pub fn skip_phases(&mut self) -> Step {
         self.abort_rounds();
         self.outside.attempt = Attempt::default();
         self.position = self.phases().len();

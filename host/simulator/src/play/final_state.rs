@@ -53,7 +53,8 @@ impl World<'_> {
             objects.extend(self.machines(manifest).await?);
         }
         let sets: Api<ObjectSet> = Api::all(self.client.clone());
-        let sets = sets.list(&ListParams::default()).await?.items;
+        let mut sets = sets.list(&ListParams::default()).await?.items;
+        sets.retain(|set| !set.is_witness());
         for member in sets.iter().flat_map(|set| &set.spec.members) {
             objects.extend(self.member(member).await?);
         }

@@ -24,6 +24,7 @@ use super::remaining_sets::remaining_set;
 use crate::declaration;
 use crate::deletion::finalizer::Finalizer;
 use crate::deletion::holders::{self, Holder, KINDS_ANNOTATION, OWN_FINALIZER, kind_name};
+use crate::records::ledger::Ledger;
 use crate::telemetry::report::ReconcilerReport;
 
 /// The delay before the host retries a failed removal of finalizers.
@@ -191,8 +192,15 @@ impl Reconciler {
         let releasing = async {
             for kind in &kinds {
                 if let Some(kind) = holders::find_kind(&host.client, kind, &key.namespace).await? {
-                    release_kind(&host.client, account.as_ref(), &key, kind).await?;
+                    release_kind(&host.client, account.as_ref(), resource, kind).await?;
                 }
+            }
+            if kinds.is_empty() && crate::deletion::finalizer::keeps_claims(resource) {
+                let ledger = Ledger::new(
+                    host.stores.config_store.clone(),
+                    &resource.uid().unwrap_or_default(),
+                );
+                ledger.hand_down(&key).await?;
             }
             match is_last {
                 true => holders::release_configurator(&host.client, resource).await,
@@ -275,6 +283,7 @@ impl Reconciler {
         // Nobody can repair a Configurator in a namespace that is being deleted.
         if self.observed.refusal.is_some()
             && self.worker.is_none()
+            && !super::terminating::may_call_outside(resource, &key.namespace)
             && super::terminating::is_terminating(&self.host, &key.namespace).await
         {
             cleanups.give_up();
@@ -319,7 +328,9 @@ impl Reconciler {
     /// Releases a Configurator that is being deleted. Removes the finalizers from its objects, and then from the Configurator itself.
     pub(super) async fn release(&mut self, resource: &resource::Configurator) {
         if let Some(worker) = self.worker.take() {
+            let context = worker.context.clone();
             worker.stop().await;
+            context.executor.forget_credentials(&resource.key(), None);
         }
         self.observed.running = None;
         self.permissions.stop();
@@ -366,11 +377,12 @@ impl Reconciler {
 async fn release_kind(
     host: &Client,
     account: Option<&ServiceAccount>,
-    configurator: &ObjectRef,
+    resource: &resource::Configurator,
     kind: ApiResource,
 ) -> Result<(), Fault> {
     let release = |client: Client| {
-        let finalizer = Finalizer::new(client, kind.clone(), configurator);
+        let finalizer =
+            Finalizer::new(client, kind.clone(), &resource.key()).for_resource(resource);
         async move { finalizer.release_all().await }
     };
     match release(acting_as(host, account)).await {

@@ -133,7 +133,10 @@ async fn live_uids(
         return Ok(HashSet::new());
     };
     let api = objects::api_for(client.clone(), &kind, namespace);
-    let live = holders::list(&api, |object| object.deletion_timestamp.is_none()).await?;
+    let live = holders::list(&api, "the watched objects", |object| {
+        object.deletion_timestamp.is_none()
+    })
+    .await?;
     Ok(live
         .into_iter()
         .filter_map(|object| object.metadata.uid)

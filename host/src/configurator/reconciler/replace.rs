@@ -72,9 +72,6 @@ impl Reconciler {
         stable: Version,
     ) {
         let running = self.worker.as_ref().map(|worker| &worker.configurator);
-        let earlier_sets = (self.worker.as_ref())
-            .filter(|worker| !worker.configurator.suspend && !loaded.configurator.suspend)
-            .and_then(|worker| worker.sets.clone());
         let had_schedule = running.map(|running| running.watch.schedule.is_some());
         if had_schedule == Some(true) && loaded.configurator.watch.schedule.is_none() {
             schedule_past::forget(&*self.host.stores.config_store, &declared.key()).await;
@@ -150,6 +147,7 @@ impl Reconciler {
         let finalizer = by_finalizer.then(|| {
             Box::new(
                 Finalizer::new(client.clone(), resource.clone(), &key)
+                    .for_resource(&declared)
                     .of_worker(cache.clone(), objects.part(|record| &mut record.finalizer)),
             )
         });
@@ -187,9 +185,6 @@ impl Reconciler {
                 .of_worker(cache.budget(), objects.part(|record| &mut record.set)),
             )
         });
-        if let (Some(sets), Some(earlier)) = (&sets, earlier_sets) {
-            sets.continuity.continue_from(&earlier.continuity);
-        }
         let store = StateStore::new(
             client.clone(),
             resource.clone(),

@@ -2,11 +2,14 @@
 //!
 //! Kubernetes deletes the Roles, the ServiceAccounts and the watched objects of a namespace in no particular order. If the Configurator can
 //! no longer work there, the host removes its finalizers under its own identity, and reports each skipped cleanup outside the namespace.
+//! It never skips one that may call a server outside the namespace.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use configurator_core::backoff::doubled;
+use configurator_core::capability::{host_of, is_service_in};
+use configurator_core::lifecycle::CleanupState;
 use configurator_core::time::Timestamp;
 use configurator_resource::Configurator;
 use configurator_tasks::in_background;
@@ -20,6 +23,7 @@ use super::events::ReconcilerEvent;
 use super::release::has_own_finalizer;
 use crate::deletion::holders::Holder;
 use crate::host_context::HostContext;
+use crate::telemetry::cleanup_events::{CLEANUP_WAITS, cleanup_waits};
 use crate::telemetry::events::{HostEvent, Subject};
 use crate::watching::mailbox::take_output;
 
@@ -122,6 +126,12 @@ impl Reconciler {
         let is_stopped = self.worker.is_none() && !resource.key().namespace.is_empty();
         let refusal = self.observed.refusal.clone().filter(|_| is_stopped);
         let refused = self.permissions.first_refusal_in(namespace.clone());
+        let mut cleaned = BTreeSet::new();
+        if let Some(worker) = &self.worker {
+            worker.context.objects.update_all(|uid, record| {
+                cleaned.extend((record.cleanup == CleanupState::Done).then(|| uid.to_owned()));
+            });
+        }
         let obstacle = async move {
             match refusal {
                 Some(refusal) => Some(refusal.message),
@@ -129,11 +139,11 @@ impl Reconciler {
             }
         };
         let check = async move {
-            let has_holders = !is_status_writer
+            let has_holders = !is_status_writer && cleaned.is_empty()
                 || release_if_stuck(
                     &host,
-                    &resource,
-                    &namespace,
+                    (&resource, &namespace),
+                    (&cleaned, is_status_writer),
                     obstacle,
                     &mut checks.was_stuck,
                 )
@@ -152,10 +162,12 @@ impl Reconciler {
 }
 
 /// Releases the deleted objects of a namespace if their cleanup cannot run. Returns whether the namespace may have holders.
+///
+/// `cleaned` has the uids whose phases have succeeded on this host. Only the writer of the status releases any other object.
 async fn release_if_stuck(
     host: &HostContext,
-    resource: &Configurator,
-    namespace: &str,
+    (resource, namespace): (&Configurator, &str),
+    (cleaned, is_status_writer): (&BTreeSet<String>, bool),
     obstacle: impl Future<Output = Option<String>>,
     was_stuck: &mut bool,
 ) -> bool {
@@ -184,7 +196,19 @@ async fn release_if_stuck(
     }
     let releasing = async {
         for holder in holders? {
-            if holder.is_deleted() {
+            let is_cleaned = holder.uid().is_some_and(|uid| cleaned.contains(uid));
+            let has_phases = !resource.spec.deletion.phases.is_empty()
+                && holder.uid().is_some()
+                && !holder.is_copy(&key);
+            if !holder.is_deleted() || !is_status_writer && !is_cleaned {
+                continue;
+            }
+            if may_call_outside(resource, namespace)
+                && (has_phases && !is_cleaned || holder.awaits_pre_terminate())
+            {
+                let message = cleanup_waits(&key, (&holder.kind, &holder.key), &cause);
+                report(host, namespace, CLEANUP_WAITS, message);
+            } else {
                 holder.release(&host.client).await?;
                 let remaining = match holder.members(Some(namespace)).join(", ") {
                     members if members.is_empty() => members,
@@ -207,6 +231,22 @@ async fn release_if_stuck(
         report(host, namespace, "FinalizersRemain", message);
     }
     true
+}
+
+/// Returns whether the requests of a Configurator can reach an HTTP server that outlives this namespace.
+pub(super) fn may_call_outside(resource: &Configurator, namespace: &str) -> bool {
+    let spec = &resource.spec;
+    let mut hosts = spec.capabilities.http.iter().flat_map(|rule| &rule.hosts);
+    let is_inside = |url: &str| {
+        host_of(url).is_some_and(|host| is_service_in(&host, namespace, url.starts_with("http:")))
+    };
+    match spec.capabilities.http.is_empty() {
+        true => !spec
+            .endpoints
+            .iter()
+            .all(|endpoint| is_inside(&endpoint.url)),
+        false => !hosts.all(|host| is_service_in(host, namespace, false)),
+    }
 }
 
 /// Logs a warning, and publishes it as an Event about the Namespace. Such an Event is stored outside that namespace.

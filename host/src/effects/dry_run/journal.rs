@@ -100,6 +100,14 @@ impl Journal {
         (self.state().writes).retain(|write| write.verb != Verb::Delete || write.object != object);
     }
 
+    /// Makes a rehearsal treat the release of an object like its deletion.
+    pub(crate) fn count_as_deletion(&self, object: &str) {
+        let writes = &mut self.state().writes;
+        for write in writes.iter_mut().filter(|write| write.object == object) {
+            write.verb = Verb::Delete;
+        }
+    }
+
     /// Adds a note on why the run may do more than the plan shows.
     pub(crate) fn end_early(&self, note: impl Into<String>) {
         self.state().is_incomplete = true;

@@ -13,12 +13,15 @@ impl EndpointSink {
         match *self {}
     }
 
-    pub(crate) async fn vanished_secret(
-        &self,
-        _: &AuthorizedOperation,
-        _: &Scope,
-        _: &str,
-    ) -> Option<(ObjectRef, String)> {
+    pub(crate) async fn ending_namespace(&self, _: &str) -> kube::Result<Option<String>> {
+        match *self {}
+    }
+
+    pub(crate) async fn remember(&self, _: &AuthorizedOperation, _: &Scope, _: &str) {
+        match *self {}
+    }
+
+    pub(crate) fn forget(&self, _: &ObjectRef, _: Option<&ObjectRef>) {
         match *self {}
     }
 }

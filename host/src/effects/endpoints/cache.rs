@@ -26,7 +26,12 @@ const MAX_ENTRIES: usize = 2048;
 const MAX_PEM: usize = 32 << 10;
 
 /// An endpoint, the user who reads its Secrets, and the partition, which tells a namespace from an earlier one of the same name.
-type Key = (Arc<Endpoint>, Option<String>, Partition);
+pub(super) type Key = (Arc<Endpoint>, Option<String>, Partition);
+
+pub(super) fn key_of(endpoint: &Arc<Endpoint>, scope: &Scope) -> Key {
+    let user = scope.service_account.as_ref().map(|account| account.user());
+    (endpoint.clone(), user, scope.partition.clone())
+}
 
 pub(super) struct CredentialCache {
     client: Client,
@@ -66,8 +71,7 @@ impl CredentialCache {
         scope: &Scope,
     ) -> Result<Arc<LoadedCredentials>, String> {
         let account = scope.service_account.as_ref();
-        let user = account.map(|account| account.user());
-        let key = (endpoint.clone(), user, scope.partition.clone());
+        let key = key_of(endpoint, scope);
         let entry = self.entry(key.clone());
         let read = || async {
             LoadedCredentials::read(

@@ -91,11 +91,13 @@ impl<'a> Call<'a> {
 
     /// Reads the Secrets, and checks their consent and the roles. Each use of a token depends on this, so that a revocation ends it.
     async fn load(&self) -> Result<Arc<LoadedCredentials>, Fault> {
-        self.outer
-            .cache
-            .get(&self.target.endpoint, self.scope)
-            .await
-            .map_err(unavailable)
+        let (outer, endpoint) = (self.outer, &self.target.endpoint);
+        match outer.cache.get(endpoint, self.scope).await {
+            Ok(loaded) => Ok(loaded),
+            Err(error) => {
+                (outer.recall(endpoint, self.scope).await).ok_or_else(|| unavailable(error))
+            }
+        }
     }
 
     async fn token(

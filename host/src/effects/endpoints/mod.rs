@@ -17,6 +17,8 @@ mod escapes;
 #[cfg(feature = "http")]
 mod history;
 #[cfg(feature = "http")]
+mod last_credentials;
+#[cfg(feature = "http")]
 mod login;
 pub(crate) mod pacing;
 pub(crate) mod placeholder;

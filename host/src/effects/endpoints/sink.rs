@@ -5,14 +5,12 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use configurator_background::work::Background;
-use configurator_cluster::impersonation::acting_as;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::request::{ObjectRef, Operation};
 use configurator_core::result::SinkResponse;
 use configurator_sinks::{Scope, Sink};
-use k8s_openapi::api::core::v1::{Namespace, Secret};
-use kube::{Api, Client};
+use kube::Client;
 
 use super::cache::CredentialCache;
 use super::call::Call;
@@ -27,6 +25,7 @@ pub(crate) struct EndpointSink {
     pub(super) cache: CredentialCache,
     pub(super) sessions: Sessions,
     pub(super) history: CredentialHistory,
+    pub(super) last: super::last_credentials::LastCredentials,
     pub(super) background: Background,
 }
 
@@ -47,6 +46,7 @@ pub(crate) fn with_credentials(
         sessions: Sessions::new(max_retry_after),
         cache: CredentialCache::new(host_secret, client),
         history: CredentialHistory::default(),
+        last: Default::default(),
         background,
     }))
 }
@@ -66,42 +66,6 @@ impl EndpointSink {
                 .map_err(|fault| call.named(fault)),
             None => Ok(()),
         }
-    }
-
-    /// Returns the Secret that an endpoint lacks for good, because its namespace is being deleted. Also returns the uid of that Namespace.
-    pub(crate) async fn vanished_secret(
-        &self,
-        operation: &AuthorizedOperation,
-        scope: &Scope,
-        namespace: &str,
-    ) -> Option<(ObjectRef, String)> {
-        let endpoint = &operation.endpoint()?.endpoint;
-        let secrets = Vec::from_iter(
-            endpoint
-                .secrets()
-                .filter(|secret| secret.namespace == namespace),
-        );
-        if secrets.is_empty() || self.cache.get(endpoint, scope).await.is_ok() {
-            return None;
-        }
-        let found = Api::<Namespace>::all(self.client.clone())
-            .get_metadata_opt(namespace)
-            .await
-            .ok()?;
-        let Some(found) = found.map(|found| found.metadata) else {
-            return Some(((*secrets.first()?).clone(), String::new()));
-        };
-        found.deletion_timestamp?;
-        let api = Api::<Secret>::namespaced(
-            acting_as(&self.client, scope.service_account.as_ref()),
-            namespace,
-        );
-        for secret in secrets {
-            if api.get_metadata_opt(&secret.name).await.ok()?.is_none() {
-                return Some((secret.clone(), found.uid.unwrap_or_default()));
-            }
-        }
-        None
     }
 
     pub(super) async fn redact(

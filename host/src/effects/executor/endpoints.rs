@@ -5,6 +5,7 @@ use std::sync::Arc;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::plan::{Failure, Plan, PlannedAction, PlannedStep};
+use configurator_core::request::ObjectRef;
 use configurator_core::request::OnError;
 use configurator_core::run::Run;
 use configurator_sinks::response_budget::RunResponses;
@@ -19,6 +20,13 @@ use crate::shards::Permit;
 impl Executor {
     pub(crate) fn with_endpoints(self, endpoints: Option<Arc<EndpointSink>>) -> Self {
         Self { endpoints, ..self }
+    }
+
+    /// Forgets the credentials that the host keeps for the cleanup of an object, or with `None` for those of all objects.
+    pub(crate) fn forget_credentials(&self, configurator: &ObjectRef, object: Option<&ObjectRef>) {
+        if let Some(endpoints) = &self.endpoints {
+            endpoints.forget(configurator, object);
+        }
     }
 
     /// Waits until the run may send a request to an endpoint.

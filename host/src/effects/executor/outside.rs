@@ -3,15 +3,18 @@
 use std::time::Duration;
 
 use configurator_core::authorization::AuthorizedOperation;
+use configurator_core::capability::{host_of, is_service_in};
 use configurator_core::effect::{self, Repetition};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::plan::PlannedStep;
+use configurator_core::request::Operation;
 use configurator_core::result::SinkResponse;
 use configurator_core::run::{Chain, Run, RunMember};
 use configurator_sinks::Scope;
 
 use super::{Executor, SendContext, owner};
 use crate::effects::idempotency::renewals::Renewals;
+use crate::telemetry::cleanup_events::{CLEANUP_SKIPPED, CLEANUP_WAITS, cleanup_waits};
 use crate::telemetry::events::{HostEvent, Subject};
 use crate::telemetry::redaction::Redactor;
 
@@ -134,9 +137,15 @@ impl Executor {
                 );
                 self.warn_about_outcome(step, run, sending.redactor, &rest);
             }
-        } else if response.is_err() && run.chain() == Chain::Deletion {
-            self.skip_without_credential(step, (operation, scope), sending)
-                .await;
+        } else if let (Err(fault), Chain::Deletion) = (response, run.chain()) {
+            self.review_cleanup(step, operation, fault, sending).await;
+        }
+        let configurator = run.configurator();
+        if let (Some(endpoints), Some(member), Chain::Phases) =
+            (&self.endpoints, owner(step, run), run.chain())
+            && (configurator.deletion.is_handled() || configurator.sets.is_some())
+        {
+            (endpoints.remember(operation, scope, configurator.scope_of(&member.key))).await;
         }
     }
 
@@ -168,38 +177,56 @@ impl Executor {
         }
     }
 
-    /// Gives up a request of a cleanup if its Secret has vanished with the object's namespace.
-    async fn skip_without_credential(
+    /// Gives up a failed request of a cleanup if its server goes with the object's namespace. Reports any other that holds up a namespace.
+    async fn review_cleanup(
         &self,
         step: &PlannedStep,
-        (operation, scope): (&AuthorizedOperation, &Scope),
+        operation: &AuthorizedOperation,
+        fault: &Fault,
         sending: SendContext<'_>,
     ) {
-        let (Some(endpoints), Some(member)) = (&self.endpoints, owner(step, sending.run)) else {
+        let (Some(endpoints), Some(member), Operation::Http(request)) = (
+            &self.endpoints,
+            owner(step, sending.run),
+            operation.operation(),
+        ) else {
             return;
         };
         let configurator = sending.run.configurator();
         let namespace = configurator.scope_of(&member.key);
-        let Some((secret, uid)) = endpoints.vanished_secret(operation, scope, namespace).await
-        else {
+        if namespace.is_empty() {
+            return;
+        }
+        let Ok(Some(uid)) = endpoints.ending_namespace(namespace).await else {
             return;
         };
-        sending
-            .findings
-            .lock()
-            .skipped
-            .insert(step.request.name.clone());
-        let message = format!(
-            "{} skipped the cleanup of the {} {}: the Secret {secret} has vanished with its namespace",
-            configurator.key, configurator.watch.kind, member.key
+        let (url, kind) = (
+            operation.endpoint().map_or(&request.url, |call| &call.url),
+            &configurator.watch.kind,
         );
-        let event = HostEvent::warning(
-            Subject::namespace(namespace, uid),
-            "CleanupSkipped",
-            message,
-        );
-        tracing::warn!(target: "configurator_host::executor::outside", configurator = %configurator.key, object = %member.key, "a cleanup is skipped, because its Secret has vanished with the namespace");
+        let is_inside = host_of(url)
+            .is_some_and(|host| is_service_in(&host, namespace, url.starts_with("http:")));
+        let (reason, message) = match is_inside {
+            true => {
+                sending
+                    .findings
+                    .lock()
+                    .skipped
+                    .insert(step.request.name.clone());
+                let message = format!(
+                    "{} skipped the cleanup of the {kind} {}, because its server goes with the namespace: {}",
+                    configurator.key, member.key, fault.message
+                );
+                (CLEANUP_SKIPPED, message)
+            }
+            false => (
+                CLEANUP_WAITS,
+                cleanup_waits(&configurator.key, (kind, &member.key), &fault.message),
+            ),
+        };
+        tracing::warn!(target: "configurator_host::executor::outside", configurator = %configurator.key, object = %member.key, "a cleanup has failed in a namespace that is being deleted");
         if let Some(publisher) = &self.publisher {
+            let event = HostEvent::warning(Subject::namespace(namespace, uid), reason, message);
             publisher.emit(sending.redactor.pass(event).map(HostEvent::distinct));
         }
     }

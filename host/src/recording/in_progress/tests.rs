@@ -33,6 +33,7 @@ fn in_progress(folder: &std::path::Path) -> RecordingInProgress<Handler> {
         calls: Vec::new(),
         end: String::new(),
         is_masked: true,
+        computed: Default::default(),
     };
     RecordingInProgress::new(Arc::new(recorder), [7; 32], recording)
 }
@@ -289,7 +290,7 @@ fn a_random_secret_is_regenerated_from_another_seed() {
         result: Ok(generate_secret(&recorded_call.input)),
         ..recorded_call.clone()
     }];
-    masks::seal(&mut replayed).unwrap();
+    masks::seal(&mut replayed, &Default::default()).unwrap();
     assert_eq!(recording.calls, replayed);
 }
 
@@ -386,7 +387,7 @@ fn sealed(value: &str, mention: &str) -> RecordedCall {
         results: Vec::new(),
         has_placeholders: true,
     }];
-    masks::seal(&mut calls).unwrap();
+    masks::seal(&mut calls, &Default::default()).unwrap();
     calls[0].clone()
 }
 
@@ -400,12 +401,34 @@ fn a_password_is_masked_apart_from_its_value_and_inside_a_url() {
             "Bearer 3f9a1c07e2b84d653f9a1c07e2b84d66",
             "3f9a1c07e2b84d653f9a1c07e2b84d66",
         ),
+        ("postgres://u:ab%2Fcd%20ef@db/x", "ab/cd ef"),
+        (r#"{"auth": "YXBwOmh1bnRlcjIy"}"#, "hunter22"),
         ("ab/cd+ef@gh ij", "ab%2Fcd%2Bef%40gh+ij"),
         ("ab/cd+ef@gh ij", "ab/cd%2Bef%40gh%20ij"),
     ] {
         let text = serde_json::to_string(&sealed(value, mention)).unwrap();
         assert!(!text.contains(mention), "{text}");
     }
+}
+
+#[test]
+fn a_missing_escape_is_a_difference() {
+    let [raw, escaped] = ["ab/cd@ef", "ab%2Fcd%40ef"].map(|mention| sealed("ab/cd@ef", mention));
+    assert_ne!(raw.result, escaped.result);
+}
+
+#[test]
+fn a_received_secret_that_the_handler_also_computes_is_masked_without_knowing_it() {
+    let mut known = Placeholders::new([7; 32]);
+    known.learn_responses([&document(&json!({"value": "c0mputed-by-name"}))]);
+    let mut calls = [sealed("another", "login=c0mputed-by-name;")];
+    let computed = masks::find_computed(&calls, &known.into_replacer());
+    masks::seal(&mut calls, &computed).unwrap();
+    let text = json!([calls, computed]).to_string();
+    assert!(
+        text.contains("login=masked-") && !text.contains("c0mputed"),
+        "{text}"
+    );
 }
 
 #[test]

@@ -171,6 +171,7 @@ impl InventoryStore {
         stored.completions.read(&found.metadata);
         stored.receipts.read(&found.metadata);
         stored.word = Word::read(&found.metadata);
+        stored.notes = super::notes::Notes::read(&found.metadata);
         stored.has_begun = (found.metadata.annotations).is_some_and(|all| all.contains_key(BEGUN));
         stored.pages = vec![head];
         inventory.extend(spec.members.iter().map(read_member));

@@ -35,7 +35,7 @@
 //! # Caveats
 //!
 //! - The seal covers only the page's namespace, name and `spec`. The status is outside it, and so are the annotations of `receipts`,
-//!   `completions` and `word`.
+//!   `completions`, `notes` and `word`.
 //! - A save that changes only uids or those annotations keeps the number. The host therefore accepts the page from before that save, as if
 //!   it had stopped before the save.
 //! - A record does not prove that its member exists. The host may have stopped before it created the member.
@@ -44,12 +44,14 @@ mod completions;
 pub(crate) mod kept;
 mod loading;
 mod member;
+pub(super) mod notes;
 mod page;
 mod pages;
 mod prefetch;
 pub(super) mod receipts;
 mod reseal;
 mod restore;
+mod witness;
 pub(super) mod word;
 
 use std::collections::BTreeSet;
@@ -129,7 +131,8 @@ pub(crate) struct StoredInventory {
     pub(crate) version: u64,
     pub(crate) pre_terminate: PreTerminate,
     pub(crate) word: word::Word,
-    /// True if the word or the requests of `pre-terminate` have changed since the host last wrote the inventory.
+    pub(crate) notes: notes::Notes,
+    /// True if the word, the notes or the requests of `pre-terminate` have changed since the host last wrote the inventory.
     pub(crate) has_new_safeguards: bool,
     /// See [`ObjectSetSpec::has_history`].
     pub(crate) has_history: bool,
@@ -250,6 +253,7 @@ impl InventoryStore {
             version: 0,
             pre_terminate: PreTerminate::default(),
             word: word::Word::Unknown,
+            notes: notes::Notes::default(),
             has_new_safeguards: false,
             has_history: false,
             has_begun: false,
@@ -297,12 +301,6 @@ impl InventoryStore {
             }
         }
         Ok(None)
-    }
-
-    /// Returns the status of an owner's set, if it has one.
-    pub(super) async fn status(&self, owner: &SetOwner) -> Result<Option<ObjectSetStatus>, Fault> {
-        let found = self.get(&self.name_of(owner)).await?;
-        Ok(found.and_then(|found| found.status))
     }
 
     /// Writes the changed pages of an inventory. On success, updates `stored` to match.
@@ -385,6 +383,9 @@ impl InventoryStore {
                 let annotations = object.metadata.annotations.get_or_insert_default();
                 annotations.insert(BEGUN.to_owned(), true.to_string());
             }
+            if is_first {
+                stored.notes.write(&mut object);
+            }
             if index == last {
                 stored.word.write(&mut object);
             }
@@ -437,6 +438,9 @@ impl InventoryStore {
         stored: &mut StoredInventory,
         fences: &[Fence],
     ) -> Result<(), Fault> {
+        if !stored.notes.witnessed.is_empty() {
+            self.delete_witness(&stored.owner).await?;
+        }
         for page in stored.pages.iter_mut().rev() {
             self.delete_page(page, fences).await?;
         }
@@ -462,6 +466,9 @@ impl InventoryStore {
                 page.uid = found.uid.unwrap_or_default();
             }
             pages.push(page);
+        }
+        if !pages.is_empty() {
+            self.delete_witness(owner).await?;
         }
         for page in pages.iter_mut().rev() {
             self.delete_page(page, fences).await?;

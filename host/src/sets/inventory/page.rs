@@ -319,6 +319,7 @@ impl Content {
                 &uids,
                 super::completions::text_of(metadata),
                 super::receipts::text_of(metadata),
+                super::notes::text_of(metadata),
                 super::word::text_of(metadata),
             )),
             records: hash(&*spec),

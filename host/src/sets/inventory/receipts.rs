@@ -38,6 +38,9 @@ pub(crate) struct Receipt {
     /// The uid that the member had when `Keep` left it. It is empty if a restore may have changed it. A copy of an earlier release lacks it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) kept: Option<String>,
+    /// Whether a secret is a [key](configurator_core::graph::data::is_key), or one whose value the handler copies from the member.
+    #[serde(rename = "key", skip_serializing_if = "Option::is_none")]
+    pub(crate) is_key: Option<bool>,
     /// `None` if the host does not repair the member, or has not seen it match its entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) imprint: Option<crate::sets::imprint::Imprint>,

@@ -191,12 +191,9 @@ impl PreTerminator<'_> {
             && !end.is_ok_and(|end| now < end.after(LINGER));
         let lacks_ttl = live.get("spec").and_then(|spec| spec.get(TTL)).is_none();
         let operation: AuthorizedOperation = match ttl {
-            _ if holds_claim && has_finished => requests.delete(
-                member,
-                uid,
-                None,
-                Purpose::Removal(TerminationPolicy::Delete),
-            )?,
+            _ if holds_claim && has_finished => {
+                requests.delete(member, uid, None, Purpose::Removal)?
+            }
             Some(ttl) if lacks_ttl => requests.amend(member, &json!({"spec": {TTL: ttl}}), uid)?,
             _ => return Ok(holds_claim),
         };

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_cluster::objects::text;
-use configurator_core::fault::{Fault, Reaction};
+use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::run::{RunMember, SetOutcome};
 use serde_json::Value;
@@ -14,9 +14,9 @@ use serde_json::Value;
 use super::SetRun;
 use super::last_word::{Question, Reply};
 use crate::sets::abandonment::{self, Abandonment};
+use crate::sets::actions::MemberActions;
 use crate::sets::context::SetContext;
 use crate::sets::faults::failed;
-use crate::sets::inventory::LoadError;
 use crate::sets::inventory::word::Word;
 use crate::sets::leftovers;
 use crate::sets::live::LiveSet;
@@ -33,7 +33,7 @@ use crate::sets::turn::Attempt;
 use crate::telemetry::events::HostEvent;
 use crate::telemetry::metrics::MemberCounts;
 
-/// The interval at which the host retries the cleanup after a Namespace that is gone.
+/// The interval at which the host retries the cleanup after an owner that is gone.
 const CLEANUP_INTERVAL: Duration = Duration::from_secs(20);
 
 /// How far a deletion has come.
@@ -42,6 +42,15 @@ pub(crate) enum Deleting {
     Ended(SetOutcome),
     /// The caller must ask the handler, and pass its reply.
     Asks(Box<Question>),
+}
+
+/// The moment at which a deletion turns to its set.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Moment {
+    /// The set only hears the handler, and waits under `DoNotTerminate`. A cleanup may remove what the handler reads.
+    BeforeCleanup,
+    /// The members go.
+    AfterCleanup,
 }
 
 impl From<SetOutcome> for Deleting {
@@ -53,17 +62,36 @@ impl From<SetOutcome> for Deleting {
 impl SetRun<'_> {
     /// Deletes the members of a deleted owner until no more progress is possible for now. Keeps the members of an owner that still exists,
     /// unless its Configurator is being deleted.
-    pub(crate) async fn delete_members(&self, reply: Option<Reply>) -> Deleting {
+    pub(crate) async fn delete_members(&self, moment: Moment, reply: Option<Reply>) -> Deleting {
         let Some(owner) = self.context.run.members().first() else {
             return SetOutcome::Ready(Vec::new()).into();
         };
-        let deleting = self.try_delete_members(owner, reply).await;
-        deleting.unwrap_or_else(|fault| self.outcome(Err(fault)).into())
+        match self.try_delete_members(owner, moment, reply).await {
+            Ok(deleting) => deleting,
+            // A namespace that is being deleted may have taken the Roles.
+            Err(fault)
+                if moment == Moment::BeforeCleanup
+                    && fault.kind == FaultKind::ResourcePermission
+                    && !self.was_protected(owner) =>
+            {
+                SetOutcome::Ready(Vec::new()).into()
+            }
+            Err(fault) => self.outcome(Err(fault)).into(),
+        }
+    }
+
+    /// Returns whether the last policy that this host knows is `DoNotTerminate`.
+    fn was_protected(&self, owner: &RunMember) -> bool {
+        let policy = self.context.sets.last_policy(&owner.uid);
+        policy.is_some_and(|policy| {
+            policy_of(&policy, &owner.object.to_value()) == TerminationPolicy::DoNotTerminate
+        })
     }
 
     async fn try_delete_members(
         &self,
         member: &RunMember,
+        moment: Moment,
         reply: Option<Reply>,
     ) -> Result<Deleting, Fault> {
         let SetContext { run, sets, .. } = self.context;
@@ -72,6 +100,10 @@ impl SetRun<'_> {
         let is_alive = live
             .as_ref()
             .is_some_and(|live| live.metadata.deletion_timestamp.is_none());
+        let is_early = moment == Moment::BeforeCleanup;
+        if is_early && (is_alive || live.is_none()) {
+            return Ok(SetOutcome::Ready(Vec::new()).into());
+        }
         // A preview may assume the deletion of an owner that still exists.
         if is_alive && teardown.is_none() && self.context.journal.is_none() {
             // The owner still exists, but the Configurator no longer selects it.
@@ -110,9 +142,11 @@ impl SetRun<'_> {
             .chain([&object])
             .find_map(abandonment::reason_of)
         {
-            Abandonment::new(&self.context)
-                .abandon(member, &reason)
-                .await?;
+            if !is_early {
+                Abandonment::new(&self.context)
+                    .abandon(member, &reason)
+                    .await?;
+            }
             return Ok(SetOutcome::Ready(Vec::new()).into());
         }
         if is_alive && teardown.is_some_and(|teardown| teardown.keeps_members) {
@@ -142,6 +176,13 @@ impl SetRun<'_> {
         self.storage.stamp(&mut set).await?;
         set.start_termination();
         set.retry_unserved_kinds();
+        if !is_alive
+            && set.stored.word != Word::Orphaned
+            && (!set.stored.notes.witnessed.is_empty() || set.has_data())
+            && sets.inventories.is_orphaned(&owner).await?
+        {
+            sets.set_orphaning(&member.uid, true);
+        }
         self.note_orphaning(member, &mut set).await?;
         if exists
             && let Some(question) =
@@ -152,11 +193,25 @@ impl SetRun<'_> {
             return Ok(Deleting::Asks(Box::new(question)));
         }
         let policy = policy_of(&set.stored.termination_policy, &object);
+        if is_early
+            && (policy != TerminationPolicy::DoNotTerminate
+                || set.members.inventory().next().is_none()
+                || is_namespace)
+        {
+            self.put(set, &inbox, AttemptEnd::Waiting(None));
+            return Ok(SetOutcome::Ready(Vec::new()).into());
+        }
         let Some(stand_in) = stand_in else {
-            return Ok(self
+            let outcome = self
                 .terminate(member, (set, &inbox), &object, policy)
-                .await?
-                .into());
+                .await?;
+            return Ok(Deleting::Ended(match outcome {
+                // No watch shows that someone has released the set of an owner that is gone.
+                SetOutcome::Waiting { wake_at: None } if !exists => SetOutcome::Waiting {
+                    wake_at: Some(self.context.clock.now().after(CLEANUP_INTERVAL)),
+                },
+                outcome => outcome,
+            }));
         };
         outlive_namespace(&mut set, &stand_in);
         self.storage.save(&mut set).await?;
@@ -191,28 +246,6 @@ impl SetRun<'_> {
                 outcome => outcome,
             },
         ))
-    }
-
-    /// Stores the choice of `--cascade=orphan` before the phases of a cleanup, which may outlast this host.
-    pub(crate) async fn store_orphaning(&self) -> Result<(), Fault> {
-        let SetContext { run, sets, .. } = self.context;
-        let owner = run.members().first();
-        let Some(member) = owner.filter(|owner| sets.is_orphaning(&owner.uid)) else {
-            return Ok(());
-        };
-        let TakenSet { live, inbox, .. } = sets.take(&member.key, &member.uid);
-        let mut set = match live {
-            Some(live) => live,
-            None => match self.storage.try_load(&inventory_owner(run, member)).await {
-                Ok(set) => set,
-                // The host deletes no member of such a set, and a user may abandon it.
-                Err(LoadError::Damaged(_)) => return Ok(()),
-                Err(LoadError::Request(fault)) => return Err(fault),
-            },
-        };
-        self.note_orphaning(member, &mut set).await?;
-        self.put(set, &inbox, AttemptEnd::Waiting(None));
-        Ok(())
     }
 
     /// Saves that the members of an owner stay, if its deletion has asked for that. The next host could not find it out.
@@ -344,6 +377,10 @@ impl SetRun<'_> {
             }
             if set.stored.has_history {
                 self.histories.delete(&member.uid).await?;
+            }
+            if !set.stored.notes.witnessed.is_empty() {
+                // This removes the records of the nested owners that have left nothing.
+                Box::pin(MemberActions::new(&self.context).left_data()).await?;
             }
             self.storage.delete(&mut set).await?;
             match text(object, "/metadata/deletionTimestamp") {

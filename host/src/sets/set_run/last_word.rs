@@ -2,12 +2,13 @@
 //!
 //! The *safeguards* are the termination policy, the `on-delete` of each member, and the requests of `pre-terminate`.
 
-use configurator_core::desired::last_word::{
-    Authority, has_new_generation, has_skipped_generation,
-};
+use std::collections::BTreeSet;
+
+use configurator_core::desired::last_word::{Authority, has_new_generation};
 use configurator_core::fault::Fault;
+use configurator_core::graph::data::{Holding, LastEntry};
 use configurator_core::graph::entry::OnDelete;
-use configurator_core::graph::member::{Member, MemberKey};
+use configurator_core::graph::member::MemberKey;
 use configurator_core::handler::WatchEvent;
 use configurator_core::run::inquiry::Silence;
 use configurator_core::run::{RunMember, SetRequest};
@@ -19,7 +20,7 @@ use crate::sets::context::SetContext;
 use crate::sets::digests::Digests;
 use crate::sets::faults::invalid;
 use crate::sets::inventory::word::Word;
-use crate::sets::live::{CompiledSet, LiveSet};
+use crate::sets::live::{LiveSet, Trust};
 use crate::sets::policy::{policy_of, policy_text, with_last_value};
 use crate::sets::pre_terminate::{self, PreTerminator};
 use crate::sets::states::State;
@@ -39,7 +40,8 @@ pub(crate) struct Question {
 /// A question, and the set with which the handler has answered it.
 pub(crate) struct Reply {
     pub(crate) question: Question,
-    pub(crate) set: Result<(std::sync::Arc<SetRequest>, Authority), Silence>,
+    /// The set, and the names of the reads that have found nothing.
+    pub(crate) set: Result<(std::sync::Arc<SetRequest>, BTreeSet<String>), Silence>,
 }
 
 impl SetRun<'_> {
@@ -60,8 +62,7 @@ impl SetRun<'_> {
         let has_changed = has_changed(set, live, &word);
         if has_changed || !self.context.sets.is_heard(&member.uid) {
             return Ok(Some(Question {
-                is_needed: has_changed
-                    || (endangered_data(set, live, |_, _| true).iter()).any(MemberKey::is_volume),
+                is_needed: has_changed || endangered_data(set, live).iter().any(is_storage),
                 owner,
                 word,
                 has_changed,
@@ -79,15 +80,17 @@ impl SetRun<'_> {
             ..
         } = reply.question;
         let revised = match reply.set {
-            Ok((request, authority)) => {
-                self.revise(set, live, &request, (authority, has_changed))
+            Ok((request, missed)) => {
+                self.revise(set, live, (&request, &missed), has_changed)
                     .await?
             }
             Err(silence) => Err(silence),
         };
         if let (Err(silence), true) = (revised, has_changed) {
-            let endangered = endangered_data(set, live, |_, _| true);
+            let mut endangered = endangered_data(set, live);
+            endangered.retain(|key| Holding::of(key) != Holding::Claims);
             let retained = retain(set, &endangered);
+            set.doubt_entries();
             let retained = retained.map_or(String::new(), |text| format!(", but {text}"));
             self.events.warn(
                 "SetOutdated",
@@ -124,14 +127,14 @@ impl SetRun<'_> {
         Ok((owner, word))
     }
 
-    /// Takes the safeguards of a returned set, unless that set is invalid. A member that it omits keeps its own, but a volume
-    /// may [gain one](Self::retain_dropped_volumes).
+    /// Takes the safeguards of a returned set, unless that set is invalid. A member that it omits keeps its own, but its data
+    /// stays, as in a prune.
     async fn revise(
         &self,
         set: &mut LiveSet,
         owner: &Value,
-        request: &SetRequest,
-        (authority, has_changed): (Authority, bool),
+        (request, missed): (&SetRequest, &BTreeSet<String>),
+        has_changed: bool,
     ) -> Result<Result<(), Silence>, Fault> {
         let SetContext {
             run,
@@ -148,6 +151,11 @@ impl SetRun<'_> {
             Ok(compiled) => compiled,
             Err(fault) if fault.kind.is_outage() => return Err(fault),
             Err(fault) => return Ok(Err(Silence::Failed(fault.message))),
+        };
+        let missed = set.stored.notes.first_new(sets.key.get().await?, missed);
+        let authority = match missed.is_some() || request.is_partial {
+            true => Authority::OnlyProtects,
+            false => Authority::Replaces,
         };
         let of_members = if has_changed {
             authority
@@ -173,60 +181,77 @@ impl SetRun<'_> {
         let has_all = PreTerminator::new(&self.context)
             .revise(set, requests, (authority, has_changed))
             .await?;
-        self.note_skipped_states(set, owner, has_changed);
-        self.retain_dropped_volumes(set, owner, Some(&compiled));
-        if !has_all {
-            self.events.warn(
-                "SetOutdated",
-                "the deletion keeps the stored requests of `pre-terminate`, because a read of the handler has found nothing; to change them, create what the handler reads, and edit the object again".to_owned(),
+        let stores = set.members.inventory().filter(|(key, _)| is_storage(key));
+        for key in Vec::from_iter(stores.map(|(key, _)| key.clone())) {
+            let (version, has_entry) = (set.stored.version, compiled.entry_of(&key).is_some());
+            if let Some(member) = &mut set.members.get_mut(&key).member {
+                member.removed_in = match has_entry {
+                    true => member
+                        .removed_in
+                        .filter(|_| of_members == Authority::OnlyProtects),
+                    false => member.removed_in.or(Some(version)),
+                };
+            }
+        }
+        set.set_desired(compiled);
+        set.answer = Trust {
+            authority,
+            may_drop: has_changed,
+            missed: missed.cloned(),
+        };
+        set.note_unwritten_entries();
+        if let (false, Some(read)) = (has_all, missed) {
+            let message = format!(
+                "the deletion keeps the stored requests of `pre-terminate`, because {}",
+                weakened_by(read)
             );
+            self.events.warn("SetOutdated", message);
         }
         Ok(Ok(()))
     }
+}
 
-    /// Notes an interruption that the stored set shows. The next write of its status would hide it.
-    pub(super) fn note_skipped_states(&self, set: &LiveSet, owner: &Value, has_changed: bool) {
-        if is_suspended(set)
-            || has_changed && has_skipped_generation(owner, recorded_generation(set))
-        {
-            self.context
-                .sets
-                .continuity
-                .interrupt(&set.stored.owner.uid);
+impl LiveSet {
+    /// Notes the members that may lack their newest entry, because the next host may get no answer.
+    fn note_unwritten_entries(&mut self) {
+        let unwritten = self.members.inventory().filter(|(key, _)| {
+            let digest = self.seen.get(*key).and_then(|seen| seen.digest.as_deref());
+            self.last_entry(key, digest) != LastEntry::Written
+        });
+        for nonce in Vec::from_iter(unwritten.map(|(_, member)| member.nonce.clone())) {
+            (self.stored.receipts).update(&nonce, |receipt| {
+                receipt.expects.get_or_insert_default().is_pending = true;
+            });
         }
     }
 
-    /// Keeps the data that a new set omits, if the handler may have missed a state of its inputs. That state may have retained it.
-    /// Returns whether there is any.
-    pub(super) fn retain_dropped_volumes(
-        &self,
-        set: &mut LiveSet,
-        owner: &Value,
-        answer: Option<&CompiledSet>,
-    ) -> bool {
-        let has_gap = !self
-            .context
-            .sets
-            .continuity
-            .is_followed(&set.stored.owner.uid);
-        let Some(returned) = answer.or(set.desired.as_ref()).filter(|_| has_gap) else {
-            return false;
-        };
-        let dropped = endangered_data(set, owner, |key, member| {
-            returned.entry_of(key).is_none() && member.removed_in.is_none()
-        });
-        if let Some(retained) = retain(set, &dropped) {
-            self.events.warn(
-                "SetOutdated",
-                format!("the host {retained}. The entry is gone, but the handler may have missed an earlier change that was meant to keep the data"),
-            );
+    /// Notes that the owner has changed, and that no handler has said what this means for the members.
+    fn doubt_entries(&mut self) {
+        self.desired = None;
+        for (_, member) in self.members.inventory() {
+            (self.stored.receipts).update(&member.nonce, |receipt| {
+                receipt.expects.get_or_insert_default().is_pending = true;
+            });
         }
-        !dropped.is_empty()
     }
 }
 
+/// Says why an answer could only add protection.
+pub(in crate::sets) fn weakened_by(read: &str) -> String {
+    let read = read
+        .strip_prefix(configurator_core::rounds::READ_PREFIX)
+        .unwrap_or(read);
+    format!(
+        "the handler's read {read:?} has found nothing, so its answer removes no safeguard; create what it reads, and edit the object again"
+    )
+}
+
+fn is_storage(key: &MemberKey) -> bool {
+    matches!(Holding::of(key), Holding::Volume | Holding::Claims)
+}
+
 /// Returns whether an owner with this word differs from the one that the safeguards go by.
-pub(super) fn has_changed(set: &LiveSet, owner: &Value, word: &Word) -> bool {
+fn has_changed(set: &LiveSet, owner: &Value, word: &Word) -> bool {
     match &set.stored.word {
         Word::Unknown => is_suspended(set) || has_new_generation(owner, recorded_generation(set)),
         stored => stored != word,
@@ -242,23 +267,14 @@ fn recorded_generation(set: &LiveSet) -> Option<i64> {
     set.stored.status().map(|status| status.owner_generation)
 }
 
-/// Returns the members that hold data and that the host would delete, among those that are leaving. These are the volumes, and the
-/// secrets that leave with a volume, because its data may need a password or a key.
-fn endangered_data(
-    set: &LiveSet,
-    owner: &Value,
-    is_leaving: impl Fn(&MemberKey, &Member) -> bool,
-) -> Vec<MemberKey> {
+/// Returns the volumes and StatefulSets that the host would delete. If the set has volumes, also returns its secrets, because the data may
+/// need a password or a key.
+fn endangered_data(set: &LiveSet, owner: &Value) -> Vec<MemberKey> {
     let policy = policy_of(&set.stored.termination_policy, owner);
-    let leaving = || (set.members.inventory()).filter(|(key, member)| is_leaving(key, member));
-    if !leaving().any(|(key, _)| key.is_volume()) {
-        return Vec::new();
-    }
-    let is_secret = |key: &MemberKey| {
-        matches!(key, MemberKey::Secret { .. }) || key.group_kind() == ("", "Secret")
-    };
-    let endangered = leaving().filter(|(key, member)| {
-        (key.is_volume() || is_secret(key)) && !set.members.retains(key, member, policy)
+    let has_volumes = set.members.inventory().any(|(key, _)| key.is_volume());
+    let endangered = set.members.inventory().filter(|(key, member)| {
+        (is_storage(key) || has_volumes && Holding::of(key) == Holding::Secret)
+            && !set.members.retains(key, member, policy)
     });
     endangered.map(|(key, _)| key.clone()).collect()
 }
@@ -271,10 +287,7 @@ fn retain(set: &mut LiveSet, keys: &[MemberKey]) -> Option<String> {
         }
     }
     Some(match keys.split_first()? {
-        (key, []) => format!("retains {key}; delete it if you do not need it"),
-        (key, others) => format!(
-            "retains {key} and {} more members; delete them if you do not need them",
-            others.len()
-        ),
+        (key, []) => format!("retains {key}"),
+        (key, others) => format!("retains {key} and {} more members", others.len()),
     })
 }

@@ -19,13 +19,13 @@ use configurator_core::run::{RunMember, SetOutcome, SetRequest};
 use serde_json::{Value, json};
 
 use super::SetRun;
-use super::last_word::has_changed;
 use crate::sets::abandonment::{self, Abandonment};
 use crate::sets::compile::{check_size, compile_set};
 use crate::sets::context::SetContext;
 use crate::sets::digests::Digests;
 use crate::sets::faults::{failed, invalid, unsupported};
 use crate::sets::idle::CompletedInputs;
+use crate::sets::inventory::notes::Notes;
 use crate::sets::inventory::word::Word;
 use crate::sets::live::CompiledSet;
 use crate::sets::member_reads::MemberReader;
@@ -138,6 +138,7 @@ impl SetRun<'_> {
         let word = Word::of(key, &object);
         let completed = CompletedInputs {
             word: word.clone(),
+            missed: Notes::digests(key, run.missed_reads()),
             digest: digests.all.clone(),
             termination_policy: termination.clone(),
             policy,
@@ -149,7 +150,6 @@ impl SetRun<'_> {
             && !request.needs_results
             && sets.is_complete(&member.uid, &completed)
         {
-            sets.continuity.follow(&member.uid);
             return Ok(SetOutcome::Ready(Vec::new()));
         }
         sets.surroundings.listed().await;
@@ -231,10 +231,6 @@ impl SetRun<'_> {
         }
         set.note_unseen(&run.member_reads().got);
         let is_whole = hold.is_none() && !request.is_partial;
-        self.note_skipped_states(&set, &object, has_changed(&set, &object, &word));
-        if is_whole && self.retain_dropped_volumes(&mut set, &object, None) {
-            self.storage.save(&mut set).await?;
-        }
         let leftovers =
             permissions::leftovers(run, set.desired.as_ref(), &set.members, &sets.kinds).await?;
         set.note_leftovers(leftovers);
@@ -266,6 +262,15 @@ impl SetRun<'_> {
         // A set on hold does not record its entries.
         if hold.is_none() {
             set.stored.set_word(word);
+            // The members that a handler misses in a new set are about to exist, which calls it again.
+            if set.stored.exists() || run.member_reads().got.is_empty() {
+                set.stored.has_new_safeguards |= set.stored.notes.missed != completed.missed;
+                set.stored.notes.missed.clone_from(&completed.missed);
+            }
+        }
+        if self.context.journal.is_none() && set.has_data() {
+            self.storage.wait_for_permit().await;
+            Box::pin(sets.inventories.place_witness(&mut set.stored, clock.now())).await?;
         }
         let mut redactor = self.context.redactor.clone();
         if let (Some(stored), Some(_)) = (&history, &restored) {
@@ -281,7 +286,6 @@ impl SetRun<'_> {
             .await?;
         if is_whole {
             sets.set_heard(&member.uid);
-            sets.continuity.follow(&member.uid);
         }
         // No watch reports when a kind becomes served, and only another call shows the handler an object that has appeared.
         let has_unserved_kind = set.has_unserved_kind();

@@ -32,6 +32,11 @@ impl MemberActions<'_> {
         self,
         prepared: &PreparedAction,
     ) -> Result<ActionOutcome, Fault> {
+        if let PreparedStep::Delete { farewell, .. } = &prepared.step
+            && let Some(kept) = self.check_key(&prepared.key, farewell.as_deref()).await?
+        {
+            return Ok(kept);
+        }
         let fences = Permit::fences_of(self.permit);
         let Some(mut stored) = self.stores.locate_mark(&prepared.key).await? else {
             return without_partition(prepared);
@@ -125,7 +130,14 @@ impl MemberActions<'_> {
             // Another writer created the secret after this host wrote the mark, but before this host could create the secret.
             self.put_mark(&mut stored, None).await?;
         }
-        let object = self.stores.object(key, &stored, value).await?;
+        let is_unmarked =
+            matches!(key, MemberKey::Secret { .. }) && value.is_some() && stored.get().is_none();
+        let mut object = self.stores.object(key, &stored, value).await?;
+        if let Some(object) = object.as_mut().filter(|_| is_unmarked)
+            && self.has_left(key).await?
+        {
+            configurator_core::desired::released::add(object, "");
+        }
         Ok(ActionOutcome::Observed(
             object.map(Box::new),
             ReadSource::Read,

@@ -196,7 +196,8 @@ async fn a_change_from_finalizer_to_ledger_releases_the_objects() -> Result<()> 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn objects_of_a_namespace_that_is_not_watched_any_more_are_cleaned_up() -> Result<()> {
+async fn objects_of_a_namespace_that_is_not_watched_any_more_are_cleaned_up_at_their_deletion()
+-> Result<()> {
     let world = World::start().await?;
     let mut configurator = scripted(
         "narrow",
@@ -219,6 +220,10 @@ async fn objects_of_a_namespace_that_is_not_watched_any_more_are_cleaned_up() ->
     assert_eq!(world.keys().await?.len(), 2);
     configurator["spec"]["watch"]["namespaces"] = json!(["default"]);
     world.apply(&configurator).await?;
+    world.settled(&["narrow"]).await?;
+    assert_eq!(world.keys().await?.len(), 2);
+    let others = world.objects("v1", "ConfigMap", "other").await?;
+    others.delete("web", &Default::default()).await?;
     world
         .until("the key of the other namespace is deleted", || async {
             let keys: Vec<String> = world

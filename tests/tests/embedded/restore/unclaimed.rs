@@ -153,7 +153,8 @@ async fn a_namespace_keeps_its_set_whether_restored_or_created_afresh() -> Resul
         until_held(&world, 0).await?;
         world.settled(&["things"]).await?;
         assert_eq!(site.all("ConfigMap").await?, members);
-        assert_eq!(site.all("ObjectSet").await?.len(), 1);
+        // The second one is the witness.
+        assert_eq!(site.all("ObjectSet").await?.len(), 2);
         assert_eq!(site.servers.secrets.get("shop").await?, password);
         assert!(site.endpoint.effects().is_empty());
         world.stop().await?;

@@ -168,17 +168,10 @@ async fn a_failed_list_holds_a_prune_and_a_forbidden_one_names_its_rule() -> Res
     assert!(is_kept && set != "Ready", "{set}");
     refusal.store(403, Ordering::Relaxed);
     sleep(Duration::from_secs(40)).await;
-    assert_eq!(state(&world).await?, (false, 2, "Ready".into()));
-    let events = world
-        .objects("v1", "Event", "default")
-        .await?
-        .list(&ListParams::default())
-        .await?;
-    assert!(
-        events
-            .iter()
-            .any(|event| event.data["reason"] == "DrainUnchecked")
-    );
+    assert_eq!(state(&world).await?, (true, 2, "Progressing".into()));
+    let sets = world.objects("configurator.dev/v1alpha1", "ObjectSet", "default");
+    let sets = serde_json::to_string(&sets.await?.list(&ListParams::default()).await?.items)?;
+    assert!(sets.contains("lacks the verb `list` for pods"), "{sets}");
     Ok(())
 }
 

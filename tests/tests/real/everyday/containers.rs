@@ -192,13 +192,14 @@ async fn a_forbidden_list_holds_a_prune_but_not_the_end_of_a_set() -> Result<()>
         .delete("web", &DeleteParams::default())
         .await?;
     pass(10).await;
-    assert_eq!(stage.get(NAMESPACE, "closed").await?, Value::Null);
+    assert_eq!(stage.get(CONFIG_MAP, "web").await?, Value::Null);
+    assert_ne!(stage.get(NAMESPACE, "closed").await?, Value::Null);
     let events = stage
         .api(("v1", "Event"))
         .await?
         .list(&ListParams::default())
         .await?;
-    for reason in ["PruneUnconfirmed", "ContainerUnchecked"] {
+    for reason in ["PruneUnconfirmed", "ContainerKept"] {
         let event = events
             .iter()
             .find(|event| event.data["reason"] == reason)

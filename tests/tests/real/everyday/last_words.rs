@@ -7,13 +7,12 @@ use serde_json::{Value, json};
 
 use super::{member, pass};
 use crate::sets::scene::{Scene, entry};
-use crate::sets::stores::secret;
 
-const CLAIM: (&str, &str) = ("v1", "PersistentVolumeClaim");
-const SECRET: (&str, &str) = ("v1", "Secret");
+pub(super) const CLAIM: (&str, &str) = ("v1", "PersistentVolumeClaim");
+pub(super) const SECRET: (&str, &str) = ("v1", "Secret");
 const JOB: (&str, &str) = ("batch/v1", "Job");
 
-fn claim(on_delete: Option<&str>) -> Value {
+pub(super) fn claim(on_delete: Option<&str>) -> Value {
     let spec =
         json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}});
     let mut claim = member(CLAIM, "data", json!({"spec": spec}));
@@ -32,7 +31,7 @@ fn backup(scene: &Scene, image: &str, mut spec: Value) -> Value {
 
 impl Scene {
     /// Changes the set and deletes its owner while the Configurator has this patch and is suspended, so that only the deletion runs.
-    async fn delete_unseen(&self, set: Value, mut patch: Value) -> Result<()> {
+    pub(super) async fn delete_unseen(&self, set: Value, mut patch: Value) -> Result<()> {
         patch["suspend"] = json!(true);
         let suspended = self.declaration(|object| json_patch::merge(&mut object["spec"], &patch));
         self.world.apply(&suspended).await?;
@@ -55,7 +54,7 @@ impl Scene {
         self.set_status(JOB.0, JOB.1, "last", status).await
     }
 
-    async fn has(&self, (api_version, kind): (&str, &str), name: &str) -> Result<bool> {
+    pub(super) async fn has(&self, (api_version, kind): (&str, &str), name: &str) -> Result<bool> {
         Ok(self.object(api_version, kind, name).await?.is_some())
     }
 }
@@ -244,65 +243,6 @@ async fn a_handler_that_has_changed_unseen_can_only_protect() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_claim_that_loses_its_entry_stays_only_after_an_interruption() -> Result<()> {
-    for (is_interrupted, is_deleted) in [(false, false), (true, false), (true, true)] {
-        let scene = Scene::embedded("skipped").await?;
-        scene
-            .owner("web", json!([claim(None), entry("other", "1")]))
-            .await?;
-        scene.until_state("web", "Ready").await?;
-        if is_interrupted {
-            let suspended = scene.declaration(|object| object["spec"]["suspend"] = json!(true));
-            scene.world.apply(&suspended).await?;
-            pass(5).await;
-        }
-        if is_deleted {
-            scene.owner("web", json!([entry("other", "1")])).await?;
-            scene.delete_owner("web").await?;
-        }
-        let script = json!({"desiredAt": null, "desired": {"entries": [entry("other", "1")]}});
-        scene
-            .with_spec(json!({"parameters": {"root": script}}))
-            .await?;
-        pass(30).await;
-        assert_eq!(
-            scene.has(CLAIM, "data").await?,
-            is_interrupted,
-            "{is_deleted}"
-        );
-        if is_interrupted {
-            assert_eq!(scene.events("SetOutdated").await?.len(), 1);
-        }
-        scene.world.stop().await?;
-    }
-    Ok(())
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_secret_stays_if_it_loses_its_entry_together_with_such_a_claim() -> Result<()> {
-    let login = member(SECRET, "login", json!({"stringData": {"key": "first"}}));
-    for (rest, stays) in [(entry("other", "1"), true), (claim(None), false)] {
-        let scene = Scene::embedded("key").await?;
-        scene.with_stores().await?;
-        let token = secret(&scene, "token");
-        let all = json!([claim(None), login, token, entry("other", "1")]);
-        scene.owner("web", all).await?;
-        scene.until_state("web", "Ready").await?;
-        let suspended = scene.declaration(|object| object["spec"]["suspend"] = json!(true));
-        scene.world.apply(&suspended).await?;
-        pass(5).await;
-        scene.owner("web", json!([rest])).await?;
-        scene.with_stores().await?;
-        pass(30).await;
-        assert!(scene.has(CLAIM, "data").await?);
-        assert_eq!(scene.has(SECRET, "login").await?, stays);
-        assert_eq!(scene.secret("token").await?.is_some(), stays);
-        scene.world.stop().await?;
-    }
-    Ok(())
-}
-
-#[tokio::test(start_paused = true)]
 async fn a_secret_stays_with_its_claim_if_the_handler_fails_at_the_deletion() -> Result<()> {
     let login = member(SECRET, "login", json!({"stringData": {"key": "first"}}));
     let failing = json!({"parameters": {"root": {"desiredAt": "/metadata/name"}}});
@@ -322,28 +262,6 @@ async fn a_secret_stays_with_its_claim_if_the_handler_fails_at_the_deletion() ->
         scene.world.stop().await?;
     }
     Ok(())
-}
-
-#[tokio::test(start_paused = true)]
-async fn an_interruption_counts_until_a_handler_has_returned_the_set() -> Result<()> {
-    let scene = Scene::embedded("unheard").await?;
-    scene
-        .owner("web", json!([claim(None), entry("other", "1")]))
-        .await?;
-    scene.until_state("web", "Ready").await?;
-    let script = json!({"desiredAt": null, "desired": {"entries": [entry("other", "1")]}});
-    for patch in [
-        json!({"suspend": true}),
-        json!({"parameters": {"root": {"desiredAt": "/metadata/name"}}}),
-        json!({"parameters": {"root": script}}),
-    ] {
-        let changed = scene.declaration(|object| json_patch::merge(&mut object["spec"], &patch));
-        scene.world.apply(&changed).await?;
-        pass(30).await;
-    }
-    assert!(scene.has(CLAIM, "data").await?);
-    assert_eq!(scene.events("SetOutdated").await?.len(), 1);
-    scene.world.stop().await
 }
 
 #[tokio::test(start_paused = true)]

@@ -7,6 +7,7 @@ mod finalizers;
 mod generated;
 mod hotfixes;
 mod keeping;
+mod kept_data;
 mod labels;
 mod last_words;
 mod leaving;

@@ -34,11 +34,7 @@ async fn stuck(case: &str, server: &TcpListener) -> Result<Scene> {
         let spec = &mut object["spec"];
         if !case.contains("set") {
             spec["sets"] = Value::Null;
-            spec["parameters"]["root"] = if case.contains("unheld") {
-                json!({})
-            } else {
-                root
-            };
+            spec["parameters"]["root"] = root;
         }
         let mut first = json!({"name": "read", "kubernetes": {"verb": "get", "plural": "configmaps", "kind": "ConfigMap", "namespace": "shop", "name": "needed"}});
         if case.contains("parked") {
@@ -134,7 +130,7 @@ async fn a_release_ends_a_waiting_cleanup() -> Result<()> {
 #[tokio::test(start_paused = true)]
 async fn a_cleanup_that_nobody_has_given_up_continues() -> Result<()> {
     let server = TcpListener::bind("127.0.0.1:0")?;
-    for case in ["deselected", "unheld", "set"] {
+    for case in ["deselected", "set"] {
         let scene = stuck(case, &server).await?;
         if case == "set" {
             // This removes the owner's finalizer, but leaves the inventory.
@@ -146,13 +142,4 @@ async fn a_cleanup_that_nobody_has_given_up_continues() -> Result<()> {
         scene.world.stop().await?;
     }
     Ok(())
-}
-
-#[tokio::test(start_paused = true)]
-async fn the_wait_of_an_object_without_the_finalizer_ends_by_itself() -> Result<()> {
-    let server = TcpListener::bind("127.0.0.1:0")?;
-    let scene = stuck("parked unheld", &server).await?;
-    pass(300).await;
-    assert!(!is_degraded(&scene).await?);
-    scene.world.stop().await
 }

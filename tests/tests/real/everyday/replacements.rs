@@ -96,7 +96,7 @@ on_both!(
 );
 
 #[tokio::test(start_paused = true)]
-async fn keep_volumes_stops_a_deletion_that_takes_claims_along() -> Result<()> {
+async fn keep_volumes_unties_the_claims_of_a_stateful_set() -> Result<()> {
     let scene = Scene::embedded("shop").await?;
     scene
         .owner_of_set(
@@ -105,19 +105,20 @@ async fn keep_volumes_stops_a_deletion_that_takes_claims_along() -> Result<()> {
         )
         .await?;
     scene.until_state("web", "Ready").await?;
+    let uid = &scene.existing(STATEFUL_SET, "db").await?["metadata"]["uid"];
+    let owner =
+        json!({"apiVersion": STATEFUL_SET.0, "kind": STATEFUL_SET.1, "name": "db", "uid": uid});
+    let metadata = json!({"namespace": "shop", "ownerReferences": [owner]});
+    let tied = json!({"metadata": metadata, "spec": storage("1Gi")});
+    (scene
+        .world
+        .apply(&member(CLAIM, "data-db-0", tied)["object"]))
+    .await?;
     scene.delete_owner("web").await?;
-    scene
-        .until_reason("web", "its claims would go with it")
-        .await?;
-    scene
-        .edit(
-            "person",
-            STATEFUL_SET,
-            "db",
-            json!({"spec": {"persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Retain"}}}),
-        )
-        .await?;
     scene.until_gone("web").await?;
+    assert!(!scene.has(STATEFUL_SET, "db").await?);
+    let claim = scene.existing(CLAIM, "data-db-0").await?;
+    assert!(claim["metadata"]["ownerReferences"].is_null(), "{claim}");
     scene.world.stop().await
 }
 

@@ -117,6 +117,78 @@ async fn declaring_a_site_new_gives_up_the_failed_cleanup_for_good() -> Result<(
     Ok(())
 }
 
+#[tokio::test(start_paused = true)]
+async fn no_edit_of_the_configurator_starts_a_cleanup() -> Result<()> {
+    let narrower = json!({"labelSelector": {"matchLabels": {"tier": "gold"}}});
+    let other_kind = json!({"apiVersion": "v1", "kind": "Secret", "namespaces": [NAMESPACE]});
+    for by in ["Ledger", "Finalizer"] {
+        for (watch, later_cleanups) in [(&narrower, 8), (&other_kind, 0)] {
+            let mut scene = Scene::start(json!({"deletion": {"by": by}}), &[""]).await?;
+            let edit = json!({"deletion": {"by": by}, "watch": watch, "statusConditions": false});
+            apply(&scene.stage.client, &configurator(&edit)).await?;
+            pass(90).await;
+            scene.stop().await?;
+            scene.start_hosts(&[""]).await?;
+            pass(90).await;
+            let log = scene.server.log();
+            ensure!(scene.server.accounts().len() == 8, "{by} {watch}: {log:#?}");
+
+            scene.delete_all(SITE).await?;
+            pass(900).await;
+            ensure!(scene.list(SITE).await?.is_empty(), "{by} {watch}");
+            let (accounts, log) = (scene.server.accounts(), scene.server.log());
+            ensure!(
+                accounts.len() == 8 - later_cleanups,
+                "{by} {watch}: {log:#?}"
+            );
+            scene.stop().await?;
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_the_objects_that_an_earlier_installation_has_claimed_get_a_cleanup() -> Result<()> {
+    for by in ["Ledger", "Finalizer"] {
+        let mut scene = Scene::start(json!({"deletion": {"by": by}}), &[""]).await?;
+        scene.delete_all(CONFIGURATOR).await?;
+        pass(60).await;
+        let idle = json!({"deletion": {"by": by}, "parameters": {"Work": {"requests": []}}});
+        apply(&scene.stage.client, &configurator(&idle)).await?;
+        let unclaimed = object(SITE, "unclaimed", json!({}));
+        scene.stage.apply(unclaimed).await?;
+        pass(60).await;
+        scene.delete_all(SITE).await?;
+        pass(300).await;
+        let log = scene.server.log();
+        ensure!(scene.server.accounts().is_empty(), "{by}: {log:#?}");
+        ensure!(!log.concat().contains("unclaimed"), "{by}: {log:#?}");
+        scene.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_site_names_the_protected_set_that_it_waits_for() -> Result<()> {
+    let mut protected = set();
+    protected["parameters"]["Work"]["desired"]["terminationPolicy"] = json!("DoNotTerminate");
+    let scene = Scene::start(protected, &[""]).await?;
+    scene.delete_all(SITE).await?;
+    pass(30).await;
+    scene.patch_all(SITE, no_finalizers()).await?;
+    scene.create_all().await?;
+    pass(60).await;
+    for site in scene.list(SITE).await? {
+        let status = site.data["status"].to_string();
+        let names_set = status.contains("its ObjectSet default/site-");
+        ensure!(
+            names_set && status.contains("configurator release"),
+            "{status}"
+        );
+    }
+    Ok(())
+}
+
 /// Release 0.3.0 left such an entry if a new object took the name of one whose cleanup had failed.
 #[tokio::test(start_paused = true)]
 async fn a_cleanup_is_skipped_once_the_successor_has_had_an_effect() -> Result<()> {
@@ -309,7 +381,7 @@ async fn a_held_site_keeps_its_finalizer_and_gets_no_cleanup() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_deselected_owner_gets_one_cleanup_and_another_at_its_deletion() -> Result<()> {
+async fn a_deselected_owner_gets_its_cleanup_at_its_deletion() -> Result<()> {
     let mut changes = set();
     changes["watch"] = json!({"labelSelector": {"matchExpressions": [{"key": "off", "operator": "DoesNotExist"}]}});
     let mut scene = Scene::start(changes, &[""]).await?;
@@ -317,11 +389,11 @@ async fn a_deselected_owner_gets_one_cleanup_and_another_at_its_deletion() -> Re
     scene.patch_all(SITE, deselected).await?;
     pass(60).await;
     let before = scene.server.log();
-    ensure!(scene.server.accounts().is_empty());
+    ensure!(scene.server.accounts().len() == 8);
     scene.stop().await?;
     scene.start_hosts(&[""]).await?;
     pass(60).await;
-    ensure!(scene.server.log() == before, "a cleanup has run again");
+    ensure!(scene.server.log() == before, "a cleanup has run");
     scene.check_finalizers().await?;
 
     scene.delete_all(SITE).await?;

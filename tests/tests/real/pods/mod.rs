@@ -4,6 +4,7 @@ mod causes;
 mod charts;
 mod confinement;
 mod containers;
+mod kept_rows;
 mod node;
 mod postgres;
 mod prunes;

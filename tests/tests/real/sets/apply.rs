@@ -178,7 +178,7 @@ on_both!(
             .await?;
         scene.until_state("web", "Failed").await?;
         let failure = scene.failure("web").await?;
-        expect![[r#"ResourceGeneric: entry "refused": ConfigMap existing-objects-are-adopted-only-on-req/refused exists and belongs to no set; delete it, or set `on-existing` to `adopt`"#]]
+        expect![[r#"ResourceGeneric: entry "refused": ConfigMap existing-objects-are-adopted-only-on-req/refused exists and belongs to no set; set `on-existing` to `adopt`, or choose another name"#]]
             .assert_eq(&failure);
         assert_eq!(scene.members().await?, ["adopted"]);
         let text = async |name: &str| {

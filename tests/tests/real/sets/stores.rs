@@ -364,7 +364,7 @@ on_both!(
             .owner("shop", json!([key(&scene, "limits", "ours")]))
             .await?;
         let status = scene.until_state("shop", "Failed").await?;
-        expect!["config-store key basic/SCENE-limits exists and belongs to no set; delete it, or set `on-existing` to `adopt`"]
+        expect!["config-store key basic/SCENE-limits exists and belongs to no set; set `on-existing` to `adopt`, or choose another name"]
             .assert_eq(&status.waiting_for.replace(&scene.name, "SCENE"));
         assert_eq!(
             (

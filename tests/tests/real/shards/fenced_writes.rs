@@ -106,8 +106,15 @@ async fn every_bookkeeping_transaction_carries_a_fence() -> Result<()> {
         .into_iter()
         .filter(|(_, fences)| *fences == 0)
         .map(|(write, _)| write)
-        // Raising a fence is conditional on the previous fence instead.
-        .filter(|write| !matches!(write, Write::Put(key, _) if key.starts_with("fences/")))
+        // A fence and the ledger's kind are conditional on their previous values instead. Any host may hand down a claim.
+        .filter(|write| {
+            let is_exempt = |key: &str| {
+                key.starts_with("fences/")
+                    || key.ends_with("/ledger/kind")
+                    || key.contains("/_claimed/")
+            };
+            !matches!(write, Write::Put(key, _) if is_exempt(key))
+        })
         .collect();
     assert_eq!(unfenced, []);
     Ok(())

@@ -77,7 +77,7 @@ fn the_verdict_follows_from_the_occasion_and_the_obstacle() {
             contents(&["Secret a"]),
             "hold delete hold delete release delete",
         ),
-        (None, forbidden, "hold delete hold delete warn delete"),
+        (None, forbidden, "hold delete hold delete release delete"),
         (None, unlisted, "hold delete hold delete fail delete"),
         (
             retained,
@@ -88,14 +88,13 @@ fn the_verdict_follows_from_the_occasion_and_the_obstacle() {
         let verdicts = occasions.map(|(occasion, is_confirmed)| {
             let (survivor, contents) = (survivor.clone(), contents.clone());
             match decide(&Facts {
-                is_namespace: true,
+                is_hurried: false,
                 occasion,
                 is_confirmed,
                 survivor,
                 contents,
             }) {
                 Verdict::Delete => "delete",
-                Verdict::DeleteUnchecked(_) => "warn",
                 Verdict::Release(_) => "release",
                 Verdict::Hold(_) => "hold",
                 Verdict::Fail(_) => "fail",

@@ -146,7 +146,8 @@ pub async fn check(scene: &Scene) -> Result<()> {
 
 async fn has_won(scene: &Scene) -> Result<()> {
     let site = json!(scene.sites.get(scene.revisions[0].0).await?);
-    let sets = scene.list(OBJECT_SET).await?;
+    let mut sets = scene.list(OBJECT_SET).await?;
+    sets.retain(|set| json!(set)["status"]["state"] != "Witness");
     ensure!(
         sets.len() == scene.revisions.len(),
         "there are {} ObjectSets",

@@ -47,6 +47,10 @@ async fn members(site: &Site) -> Result<BTreeMap<(&'static str, String), Value>>
     let mut members = BTreeMap::new();
     for kind in [CONFIG_MAP, SECRET, CLAIM, DEPLOYMENT] {
         let all = site.all(kind).await?.into_iter();
+        // A rehearsal counts a claim that a prune leaves behind as deleted.
+        let all = all.filter(|(_, found)| {
+            kind != CLAIM || found["metadata"]["annotations"]["configurator.dev/released"].is_null()
+        });
         members.extend(all.map(|(name, found)| {
             (
                 (kind.1, name),
@@ -55,6 +59,11 @@ async fn members(site: &Site) -> Result<BTreeMap<(&'static str, String), Value>>
         }));
     }
     Ok(members)
+}
+
+async fn owned_claims(site: &Site) -> Result<usize> {
+    let members = members(site).await?;
+    Ok(members.keys().filter(|key| key.0 == CLAIM.1).count())
 }
 
 #[tokio::test(start_paused = true)]
@@ -212,10 +221,7 @@ async fn a_held_revision_waits_for_its_own_approval_through_restarts_and_broken_
     site.until("/revision", name).await?;
     site.pass(10).await?;
     assert_eq!(
-        (
-            site.with("web:2").await?.len(),
-            site.all(CLAIM).await?.len()
-        ),
+        (site.with("web:2").await?.len(), owned_claims(&site).await?),
         (2, 0)
     );
     assert!(site.condition("Ready").await?.starts_with("True Running"));
@@ -358,7 +364,7 @@ async fn an_earlier_approval_does_not_cover_a_revert() -> Result<()> {
         ready.starts_with("False RolloutHeld") && ready.contains("1 deletes a Persistent"),
         "{ready}"
     );
-    assert_eq!(site.all(CLAIM).await?.len(), 1);
+    assert_eq!(owned_claims(&site).await?, 1);
     site.stop().await
 }
 
@@ -373,7 +379,7 @@ async fn an_approval_covers_only_the_deletions_that_its_rehearsal_showed() -> Re
     for claims in [2, 0] {
         control::approve(&site.client(), &site.configurator().await?, None).await?;
         site.pass(20).await?;
-        assert_eq!(site.all(CLAIM).await?.len(), claims);
+        assert_eq!(owned_claims(&site).await?, claims);
     }
     site.stop().await
 }

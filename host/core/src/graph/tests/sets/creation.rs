@@ -117,12 +117,14 @@ fn definitions_and_namespaces_are_created_before_their_objects() {
     check(
         server.delete(),
         expect![[r#"
-        delete config widget
-        forget config widget
-        delete shop widgets
-        forget shop widgets
-        complete
-    "#]],
+            delete widget
+            forget widget
+            delete config
+            forget config
+            delete shop widgets
+            forget shop widgets
+            complete
+        "#]],
     );
 }
 

@@ -39,9 +39,9 @@ fn existing_objects_are_treated_according_to_their_entries() {
             update adopted; create created
             confirm adopted created
             failed
-              refused: failed: ConfigMap shop/refused exists and belongs to no set; delete it, or set `on-existing` to `adopt`
-              foreign: failed: ConfigMap shop/foreign belongs to ObjectSet shop/other; remove it from that owner or from this set
-              lost: failed: ConfigMap shop/lost carries the labels of this set, but is missing from its inventory; to keep it, remove its labels `applyset.kubernetes.io/part-of` and `configurator.dev/configurator`, and set `on-existing` to `adopt`; otherwise delete it
+              refused: failed: ConfigMap shop/refused exists and belongs to no set; set `on-existing` to `adopt`, or choose another name
+              foreign: failed: ConfigMap shop/foreign belongs to ObjectSet shop/other; remove it from this set, or move it: set `on-delete` to `retain` there, and then remove that entry. If that set is gone, remove the label `applyset.kubernetes.io/part-of`
+              lost: failed: ConfigMap shop/lost carries the labels of this set, but is missing from its inventory; remove its labels `applyset.kubernetes.io/part-of` and `configurator.dev/configurator`, and set `on-existing` to `adopt`
         "#]],
     );
     // A `CreateOnly` entry never updates its member.
@@ -52,9 +52,9 @@ fn existing_objects_are_treated_according_to_their_entries() {
         expect![[r#"
             update adopted
             failed
-              refused: failed: ConfigMap shop/refused exists and belongs to no set; delete it, or set `on-existing` to `adopt`
-              foreign: failed: ConfigMap shop/foreign belongs to ObjectSet shop/other; remove it from that owner or from this set
-              lost: failed: ConfigMap shop/lost carries the labels of this set, but is missing from its inventory; to keep it, remove its labels `applyset.kubernetes.io/part-of` and `configurator.dev/configurator`, and set `on-existing` to `adopt`; otherwise delete it
+              refused: failed: ConfigMap shop/refused exists and belongs to no set; set `on-existing` to `adopt`, or choose another name
+              foreign: failed: ConfigMap shop/foreign belongs to ObjectSet shop/other; remove it from this set, or move it: set `on-delete` to `retain` there, and then remove that entry. If that set is gone, remove the label `applyset.kubernetes.io/part-of`
+              lost: failed: ConfigMap shop/lost carries the labels of this set, but is missing from its inventory; remove its labels `applyset.kubernetes.io/part-of` and `configurator.dev/configurator`, and set `on-existing` to `adopt`
         "#]],
     );
     check(

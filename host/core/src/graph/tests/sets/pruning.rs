@@ -170,11 +170,9 @@ fn a_removed_workload_goes_before_what_its_pods_may_use() {
     server.version = 3;
     server.pruning = Pruning::Confirmed;
     let actions = server.run(&graph(&[]));
-    let deletions = actions.lines().filter(|line| line.starts_with("delete"));
-    assert_eq!(
-        Vec::from_iter(deletions),
-        ["delete job", "delete claim-old", "delete settings"]
-    );
+    let steps = actions.split([';', '\n']).map(str::trim);
+    let deletions = steps.filter(|step| step.starts_with("delete"));
+    assert_eq!(Vec::from_iter(deletions), ["delete job", "delete settings"]);
 }
 
 #[test]

@@ -88,11 +88,13 @@ async fn a_cleanup_after_a_crash_reports_a_creation_that_may_overtake_it() -> Re
 }
 
 #[tokio::test(start_paused = true)]
-async fn only_the_end_of_its_namespace_lets_a_missing_secret_skip_a_cleanup() -> Result<()> {
-    let scene = start("Finalizer", json!({})).await?;
+async fn a_cleanup_without_a_credential_holds_up_its_namespace() -> Result<()> {
+    let mut scene = start("Finalizer", json!({})).await?;
     scene.site("ada", json!({})).await?;
     pass(10).await;
     scene.delete(SECRET, "api").await?;
+    // The next host has never read the Secret.
+    scene.restart(true).await?;
     pass(40).await;
     scene.site("bob", json!({})).await?;
     scene.delete(SITE, "ada").await?;
@@ -106,14 +108,28 @@ async fn only_the_end_of_its_namespace_lets_a_missing_secret_skip_a_cleanup() ->
 
     scene.delete(("v1", "Namespace"), NAMESPACE).await?;
     pass(90).await;
-    ensure!(scene.stage.get(SITE, "ada").await?.is_null());
-    let events = scene.events("CleanupSkipped", NAMESPACE).await?;
-    ensure!(
-        events
-            .concat()
-            .contains("Site shop/ada: the Secret shop/api"),
-        "{events:?}"
-    );
+    ensure!(!scene.stage.get(SITE, "ada").await?.is_null());
+    let events = scene.events("CleanupWaits", NAMESPACE).await?.concat();
+    let way_out = "configurator release /sites --object shop/ada";
+    ensure!(events.contains(way_out), "{events}");
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_cleanup_gets_the_credential_that_has_gone_with_its_namespace() -> Result<()> {
+    for by in ["Finalizer", "Ledger"] {
+        let scene = start(by, json!({})).await?;
+        scene.site("ada", json!({})).await?;
+        pass(10).await;
+        scene.server.state().lasting = Some(Trouble::Down);
+        scene.delete(("v1", "Namespace"), NAMESPACE).await?;
+        pass(120).await;
+        ensure!(scene.stage.get(SECRET, "api").await?.is_null());
+        scene.server.state().lasting = None;
+        pass(120).await;
+        ensure!(scene.server.users("ada") == 0, "{by}");
+        ensure!(scene.stage.get(SITE, "ada").await?.is_null(), "{by}");
+    }
     Ok(())
 }
 

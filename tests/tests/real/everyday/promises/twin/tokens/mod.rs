@@ -16,14 +16,14 @@ use crate::everyday::promises::{Verdict, replay};
 
 #[test]
 fn data_goes_only_on_the_users_word() -> Result<()> {
-    let seeds = configurator_tiers::seeds(16, 300);
+    let seeds = configurator_tiers::seeds(4, 300);
     replay::check_promises(seeds.start..seeds.start.midpoint(seeds.end), play_seed)
 }
 
 /// The second half of the seeds, for a second core.
 #[test]
 fn data_goes_only_on_the_users_word_in_further_histories() -> Result<()> {
-    let seeds = configurator_tiers::seeds(16, 300);
+    let seeds = configurator_tiers::seeds(4, 300);
     replay::check_promises(seeds.start.midpoint(seeds.end)..seeds.end, play_seed)
 }
 

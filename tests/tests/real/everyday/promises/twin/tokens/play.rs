@@ -70,7 +70,9 @@ impl Play {
         for step in &history.steps {
             play.step(step).await?;
         }
-        play.pass(400).await?;
+        for _ in 0..3 {
+            play.pass(150).await?;
+        }
         play.check_deletions().await?;
         play.hosts.stop(true).await
     }
@@ -95,9 +97,13 @@ impl Play {
         self.pass(150).await
     }
 
+    /// Looks less often as time passes, because most happens soon after an act.
     async fn pass(&mut self, seconds: u64) -> Result<()> {
-        for _ in 0..seconds / 5 {
-            pass(5).await;
+        let mut passed = 0;
+        while passed < seconds {
+            let step = (passed / 2).max(5).min(seconds - passed);
+            pass(step).await;
+            passed += step;
             self.look().await?;
             self.hosts.kubernetes.work(self.hosts.stage.now()).await?;
             controller::work(&self.hosts.kubernetes).await?;
@@ -231,9 +237,9 @@ impl Play {
         Ok(Some(match database.deletion {
             _ if is_claim && database.has_pruned_nested => return Ok(None),
             None => "its owner lives",
+            _ if database.shape.is_protected => "its owner is protected",
             _ if *kind == CONFIG_MAP.1 => return Ok(None),
             Some(Cascade::Orphan) => "the deletion has orphaned it",
-            _ if database.shape.is_protected => "its owner is protected",
             _ if database.shape.has_backup && !is_backed_up => "the last backup has not ended",
             _ if is_claim && database.keeps_data => "the newest spec keeps it",
             _ if is_claim && !database.has_entry => "it has only lost its entry",

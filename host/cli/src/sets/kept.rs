@@ -1,0 +1,70 @@
+//! `configurator sets kept`: the data that has left a set, and still exists. Each such object has a note that names its owner.
+
+use std::collections::HashMap;
+
+use anyhow::Context as _;
+use configurator_cluster::objects;
+use configurator_core::desired::released;
+use configurator_resource::key_of;
+use kube::api::{ApiResource, GroupVersionKind, ListParams};
+use kube::{Client, ResourceExt as _};
+use serde_json::json;
+
+use crate::listing::{Listing, Row};
+use crate::style::WAITING;
+
+/// The group and the kind of everything that a set keeps by itself, and whether it has a namespace.
+const KINDS: [(&str, &str, bool); 5] = [
+    ("", "PersistentVolumeClaim", true),
+    ("", "PersistentVolume", false),
+    ("snapshot.storage.k8s.io", "VolumeSnapshot", true),
+    ("snapshot.storage.k8s.io", "VolumeSnapshotContent", false),
+    ("", "Secret", true),
+];
+
+/// Lists the objects in a namespace. An empty one selects the whole cluster.
+pub(super) async fn list(client: &Client, namespace: &str) -> anyhow::Result<Listing<3>> {
+    let sets = super::all_sets(client, namespace).await?;
+    let owners = HashMap::<_, _>::from_iter(
+        sets.iter()
+            .map(|set| (&*set.spec.owner.uid, &set.spec.owner)),
+    );
+    let mut rows = Vec::new();
+    for (group, kind, _) in KINDS
+        .into_iter()
+        .filter(|(.., is_namespaced)| *is_namespaced || namespace.is_empty())
+    {
+        let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, "v1", kind));
+        let api = objects::api_for(client.clone(), &resource, namespace);
+        let mut next = Some(ListParams::default().limit(500));
+        while let Some(params) = next {
+            let page = match api.list_metadata(&params).await {
+                Err(kube::Error::Api(status)) if status.code == 404 => break,
+                Err(kube::Error::Api(status)) if status.code == 403 => {
+                    errln!(
+                        "{WAITING}warning:{WAITING:#} you may not list {}, so the list omits them",
+                        resource.plural
+                    );
+                    break;
+                }
+                page => page.with_context(|| format!("cannot list {}", resource.plural))?,
+            };
+            next = objects::next_page(params, &page.metadata);
+            rows.extend(page.iter().filter_map(|object| {
+                let noted = released::owner_in(object.annotations().get(released::ANNOTATION)?)?;
+                let owner = owners.get(noted).map_or_else(|| noted.to_owned(), ToString::to_string);
+                let name = key_of(object).to_string();
+                Some(Row {
+                    item: json!({"kind": kind, "namespace": object.namespace(), "name": object.name_any(), "owner": owner}),
+                    cells: [name.clone(), kind.to_owned(), owner],
+                    name,
+                })
+            }));
+        }
+    }
+    Ok(Listing {
+        header: ["OBJECT", "KIND", "LEFT BY"],
+        wide_columns: 0,
+        rows,
+    })
+}

@@ -1,0 +1,211 @@
+//! Makes the claims of a StatefulSet stay or go as the newest answer says, before the host deletes that StatefulSet.
+//!
+//! The garbage collector deletes the claims that refer to the StatefulSet. Its controller maintains those references, but only for the Pods
+//! that it reaches. So the host first sets the policy, lets the controller see it, and then removes the remaining references itself.
+
+use configurator_cluster::faults::fault_of;
+use configurator_cluster::objects::{self, text};
+use configurator_core::desired::{marks, owner_ties, released};
+use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::graph::data::{LastEntry, claim_prefixes, takes_claims_along};
+use configurator_core::graph::member::MemberKey;
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use kube::api::{Api, ApiResource, DynamicObject, Patch, PatchParams};
+use serde_json::{Value, json};
+
+use super::actions::{ActionOutcome, MemberActions};
+use super::applied::keyed_hash;
+use super::farewell::Farewell;
+use super::faults::invalid;
+use super::kinds::ServedKind;
+use super::requests::MemberRequests;
+use super::snapshot::generation;
+use crate::deletion::holders;
+
+type Member<'a> = (&'a MemberKey, &'a ServedKind);
+
+fn claim(workload: &MemberKey, name: &str) -> MemberKey {
+    MemberKey::Kubernetes {
+        group: String::new(),
+        kind: "PersistentVolumeClaim".to_owned(),
+        namespace: workload.namespace().to_owned(),
+        name: name.to_owned(),
+    }
+}
+
+impl MemberActions<'_> {
+    /// Returns the outcome that takes the place of the deletion, or `None` if the host may now delete the StatefulSet.
+    pub(super) async fn settle_claims(
+        self,
+        member: Member<'_>,
+        farewell: &Farewell,
+    ) -> Result<Option<ActionOutcome>, Fault> {
+        let key = member.0;
+        let live = match self.is_hurried(key) {
+            true => None,
+            false => self.read(member).await?,
+        };
+        let Some(live) = live.filter(|live| !claim_prefixes(live).is_empty()) else {
+            return Ok(None);
+        };
+        let entry =
+            (farewell.entry.as_ref()).and_then(|entry| Some(entry.object().ok()?.1.to_value()));
+        let newest = (farewell.last, entry.as_ref());
+        let stay = !(farewell.leaving).lets_claims_go(&live, newest, farewell.may_drop);
+        let fault = match self.try_settle(member, &live, stay, farewell).await {
+            Err(fault) if fault.kind == FaultKind::ResourceConflict => {
+                return Ok(Some(ActionOutcome::Waits(fault.message)));
+            }
+            Err(fault) if !fault.kind.is_outage() => fault,
+            settled => return settled,
+        };
+        if !stay {
+            return Ok(None);
+        }
+        // Under a policy that has always been `Retain`, no claim has a reference.
+        if !takes_claims_along(&live) && generation(&live) == Some(1) {
+            for prefix in claim_prefixes(&live) {
+                self.record_left(&claim(key, &format!("{prefix}0"))).await?;
+            }
+            return Ok(None);
+        }
+        let reason = format!(
+            "its claims might go with it: {}. The host needs `get`, `list` and `patch` for persistentvolumeclaims, as `configurator rbac` prints",
+            fault.message
+        );
+        self.keep(key, &reason).await.map(Some)
+    }
+
+    async fn try_settle(
+        self,
+        member: Member<'_>,
+        live: &Value,
+        stay: bool,
+        farewell: &Farewell,
+    ) -> Result<Option<ActionOutcome>, Fault> {
+        let (key, uid) = (member.0, text(live, "/metadata/uid"));
+        let claims = self.claims_of(key, live).await?;
+        let current = match stay == takes_claims_along(live) {
+            true => self.set_retention(member, live, stay).await?,
+            false => live.clone(),
+        };
+        let observed = current.pointer("/status/observedGeneration");
+        let is_behind =
+            (observed.and_then(Value::as_u64)).is_some_and(|it| Some(it) < generation(&current));
+        if is_behind && !claims.is_empty() && !self.is_preview {
+            let reason = format!("the controller of {key} has yet to see whether its claims stay");
+            return Ok(Some(ActionOutcome::Waits(reason)));
+        }
+        let mut left = Vec::new();
+        for found in &claims {
+            if stay && !self.is_preview {
+                self.untie(found, uid, farewell.leaving.is_pruned).await?;
+            }
+            if stay || !owner_ties::refers_to(found, uid) && !self.is_preview {
+                let claim = claim(key, text(found, "/metadata/name"));
+                self.record_left(&claim).await?;
+                left.push(claim);
+            }
+        }
+        let reason = match farewell.last {
+            _ if farewell.leaving.is_pruned => "a prune deletes no data",
+            LastEntry::Doubtful => "it may lack its newest entry",
+            LastEntry::Written | LastEntry::Due => return Ok(None),
+        };
+        if let Some((first, others)) = left.split_first() {
+            let others = match others.len() {
+                0 => String::new(),
+                count => format!(" and {count} more"),
+            };
+            let message = format!("{key} leaves {first}{others} behind, because {reason}");
+            self.events.warn(super::recorder::DATA_KEPT, message);
+        }
+        Ok(None)
+    }
+
+    fn claims_in(self, namespace: &str) -> Api<DynamicObject> {
+        let kind = ApiResource::erase::<PersistentVolumeClaim>(&());
+        objects::api_for(self.client.clone(), &kind, namespace)
+    }
+
+    /// Returns the metadata of the claims that a StatefulSet has, or has had. Their labels may have changed.
+    async fn claims_of(self, key: &MemberKey, live: &Value) -> Result<Vec<Value>, Fault> {
+        let (prefixes, uid) = (claim_prefixes(live), text(live, "/metadata/uid"));
+        let api = self.claims_in(key.namespace());
+        let listed = holders::list(&api, "the claims", |claim| {
+            let name = claim.name.as_deref().unwrap_or_default();
+            let mut numbers = prefixes.iter().filter_map(|it| name.strip_prefix(it));
+            claim.deletion_timestamp.is_none()
+                && (numbers.any(|number| number.parse::<u32>().is_ok())
+                    || (claim.owner_references.iter().flatten()).any(|owner| owner.uid == uid))
+        });
+        let listed = listed.await?.into_iter();
+        Ok(listed
+            .map(|claim| json!({"metadata": claim.metadata}))
+            .collect())
+    }
+
+    async fn set_retention(
+        self,
+        member: Member<'_>,
+        live: &Value,
+        stay: bool,
+    ) -> Result<Value, Fault> {
+        let policy = json!({"whenDeleted": if stay { "Retain" } else { "Delete" }});
+        let mut fields = json!({"spec": {"persistentVolumeClaimRetentionPolicy": policy}});
+        // The same field manager has that mark.
+        if let Some(mark) = marks::annotation(live, marks::PRUNING) {
+            json_patch::merge(
+                &mut fields,
+                &json!({"metadata": {"annotations": {marks::PRUNING: mark}}}),
+            );
+        }
+        let requests = MemberRequests { run: self.run };
+        let operation = requests.amend(member, &fields, text(live, "/metadata/uid"))?;
+        let written = self.send(member.0, &operation).await?;
+        (written.filter(|written| takes_claims_along(written) != stay))
+            .ok_or_else(|| invalid("admission has undone the change of its policy".to_owned()))
+    }
+
+    /// Removes a claim's reference to the StatefulSet. After a prune, the claim also gets the note that `configurator sets kept` lists.
+    async fn untie(self, claim: &Value, workload: &str, is_pruned: bool) -> Result<(), Fault> {
+        let (mut untied, mut patch) = (claim.clone(), json!({"metadata": {}}));
+        let is_tied = owner_ties::remove_reference(&mut untied, workload);
+        if is_tied {
+            let (version, others) = (
+                claim.pointer("/metadata/resourceVersion"),
+                untied.pointer("/metadata/ownerReferences"),
+            );
+            patch = json!({"metadata": {"resourceVersion": version, "ownerReferences": others}});
+        }
+        let releaser = MemberRequests { run: self.run }.releaser();
+        if let Some(releaser) = releaser.filter(|_| is_pruned) {
+            let key = self.stores.key.get().await?;
+            let note =
+                releaser.sealed_note(text(claim, "/metadata/uid"), |note| keyed_hash(key, note));
+            released::add(&mut patch, &note);
+        } else if !is_tied {
+            return Ok(());
+        }
+        if let Some(permit) = self.permit {
+            permit.ready(None).await;
+        }
+        let (api, name) = (
+            self.claims_in(text(claim, "/metadata/namespace")),
+            text(claim, "/metadata/name"),
+        );
+        let patched = api
+            .patch_metadata(name, &PatchParams::default(), &Patch::Merge(&patch))
+            .await;
+        let patched = objects::if_exists(patched)
+            .map_err(|error| fault_of(&format!("the claim {name}"), true, &error))?;
+        match patched
+            .is_some_and(|it| owner_ties::refers_to(&json!({"metadata": it.metadata}), workload))
+        {
+            true => Err(invalid(format!(
+                "admission has undone the change of the claim {name}"
+            ))),
+            false => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,194 @@
+//! In doubt, data stays: a prune keeps volumes, a key stays with its data, and silence replaces no member.
+
+use anyhow::Result;
+use kube::api::DeleteParams;
+use serde_json::{Value, json};
+
+use super::last_words::{CLAIM, SECRET, claim};
+use super::{THING, member, pass};
+use crate::sets::scene::{Scene, entry, thing_entry};
+use crate::sets::stores::secret;
+
+fn login(value: &str) -> Value {
+    let mut login = member(SECRET, "login", json!({"stringData": {"key": value}}));
+    login["onExisting"] = json!("createOnly");
+    login
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_prune_keeps_a_claim_with_its_keys_until_their_entries_return() -> Result<()> {
+    let scene = Scene::embedded("pruned-claim").await?;
+    scene.with_stores().await?;
+    let derived = member(SECRET, "url", json!({"stringData": {"url": "db"}}));
+    let all = |value| json!([claim(None), login(value), secret(&scene, "token"), derived]);
+    scene.owner("web", all("first")).await?;
+    scene.until_state("web", "Ready").await?;
+    let identity = async || {
+        let (claim, login) = (
+            scene.existing(CLAIM, "data").await?,
+            scene.existing(SECRET, "login").await?,
+        );
+        let token = scene.secret("token").await?;
+        anyhow::Ok(json!([claim["metadata"]["uid"], login["data"], token]))
+    };
+    let before = identity().await?;
+
+    scene.owner("web", json!([entry("other", "1")])).await?;
+    pass(30).await;
+    assert_eq!(scene.until_state("web", "Ready").await?.objects, 1);
+    assert_eq!(identity().await?, before);
+    assert!(!scene.has(SECRET, "url").await?);
+    let events = scene.events("DataKept").await?.concat();
+    for name in ["/data has lost its entry", "/login is kept", "-token"] {
+        assert!(events.contains(name), "{events}");
+    }
+
+    scene.owner("web", all("second")).await?;
+    pass(30).await;
+    assert_eq!(scene.until_state("web", "Ready").await?.objects, 4);
+    assert_eq!(identity().await?, before);
+
+    scene.delete_owner("web").await?;
+    scene.until_gone("web").await?;
+    assert!(!scene.has(CLAIM, "data").await? && !scene.has(SECRET, "login").await?);
+    assert_eq!(scene.secret("token").await?, None);
+    scene.world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_recreated_owner_takes_back_the_keys_of_its_data() -> Result<()> {
+    let scene = Scene::embedded("recreated").await?;
+    scene.with_stores().await?;
+    let mut adopted = claim(None);
+    adopted["onExisting"] = json!("adopt");
+    let mut keys = Vec::new();
+    for (value, policy) in [("first", "KeepVolumes"), ("second", "Delete")] {
+        let entries = json!([adopted, login(value), secret(&scene, "token")]);
+        let set = json!({"entries": entries, "terminationPolicy": policy});
+        scene.owner_of_set("web", set).await?;
+        scene.until_state("web", "Ready").await?;
+        let login = scene.existing(SECRET, "login").await?;
+        keys.push((login["data"].clone(), scene.secret("token").await?));
+        scene.delete_owner("web").await?;
+        scene.until_gone("web").await?;
+        pass(5).await;
+    }
+    assert_eq!(keys[0], keys[1]);
+    assert!(!scene.has(CLAIM, "data").await? && !scene.has(SECRET, "login").await?);
+    assert_eq!(scene.secret("token").await?, None);
+    scene.world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_claim_of_a_step_outlives_that_step() -> Result<()> {
+    let scene = Scene::embedded("step-claim").await?;
+    let mut step = claim(None);
+    step["name"] = json!("transient#1");
+    scene.owner("web", json!([step, entry("a", "1")])).await?;
+    scene.until_state("web", "Ready").await?;
+    let uid = scene.existing(CLAIM, "data").await?["metadata"]["uid"].take();
+    step["name"] = json!("transient#2");
+    for entries in [json!([step, entry("a", "1")]), json!([entry("a", "1")])] {
+        scene.owner("web", entries).await?;
+        pass(30).await;
+        scene.until_state("web", "Ready").await?;
+        assert_eq!(scene.existing(CLAIM, "data").await?["metadata"]["uid"], uid);
+    }
+    scene.world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_claim_that_someone_has_deleted_returns_with_a_warning() -> Result<()> {
+    let scene = Scene::embedded("lost-claim").await?;
+    scene.owner("web", json!([claim(None)])).await?;
+    scene.until_state("web", "Ready").await?;
+    let claims = scene.api(CLAIM.0, CLAIM.1).await?;
+    claims.delete("data", &DeleteParams::default()).await?;
+    let events = scene.events("DataLost").await?.concat();
+    assert!(events.contains("/data was deleted"), "{events}");
+    scene.world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_custom_member_without_a_status_replaces_only_one_without_a_status() -> Result<()> {
+    for has_status in [true, false] {
+        let scene = Scene::embedded("silence").await?;
+        scene.define_things().await?;
+        let only = |name| json!([thing_entry(name, "healthy")]);
+        scene.owner("web", only("old")).await?;
+        scene.until_state("web", "Ready").await?;
+        let report = |name| scene.set_status(THING.0, THING.1, name, json!({"phase": "Running"}));
+        if has_status {
+            report("old").await?;
+            pass(5).await;
+        }
+        scene.owner("web", only("new")).await?;
+        pass(600).await;
+        assert_eq!(scene.has(THING, "old").await?, has_status);
+        if has_status {
+            scene.until_reason("web", "/new has a status").await?;
+            report("new").await?;
+            pass(5).await;
+            assert!(!scene.has(THING, "old").await?);
+        }
+        scene.until_state("web", "Ready").await?;
+        scene.world.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_a_read_that_used_to_find_something_weakens_an_answer() -> Result<()> {
+    for has_existed in [false, true] {
+        let scene = Scene::embedded("optional").await?;
+        let read = json!({"name": "optional", "getConfigMap": "settings", "onError": "catch"});
+        let phases = json!([{"name": "root"}, {"name": "second", "handler": "root"}]);
+        let scripts = json!({"root": {"desiredAt": null, "requests": [read]}, "second": {"desiredAt": "/data/set"}});
+        if has_existed {
+            let mut settings = entry("settings", "1")["object"].take();
+            settings["metadata"]["namespace"] = json!(scene.name);
+            scene.world.apply(&settings).await?;
+        }
+        let spec = json!({"chain": {"phases": phases}, "parameters": scripts});
+        scene.with_spec(spec).await?;
+        let set = |policy| json!({"entries": [entry("a", "1")], "terminationPolicy": policy});
+        scene.owner_of_set("web", set("DoNotTerminate")).await?;
+        scene.until_state("web", "Ready").await?;
+        scene.delete_owner("web").await?;
+        pass(10).await;
+        if has_existed {
+            scene.delete_owner("settings").await?;
+        }
+        scene.owner_of_set("web", set("Delete")).await?;
+        if has_existed {
+            scene.until_reason("web", "\"optional\"").await?;
+        } else {
+            scene.until_gone("web").await?;
+        }
+        scene.world.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_call_before_a_deletion_has_the_last_tick() -> Result<()> {
+    let scene = Scene::embedded("ticking").await?;
+    let schedule = json!({"schedule": {"cron": "*/5 * * * *"}});
+    let spec = |on_delete: Value| {
+        let mut nightly = entry("nightly", "1");
+        (nightly["name"], nightly["onDelete"]) = (json!("{lastTick}"), on_delete);
+        let script = json!({"desiredAt": null, "desired": {"entries": [nightly]}});
+        json!({"watch": schedule, "parameters": {"root": script}})
+    };
+    scene.with_spec(spec(Value::Null)).await?;
+    scene.owner("web", json!([])).await?;
+    pass(400).await;
+    scene.until_state("web", "Ready").await?;
+    // Without a tick, the entry has no name, and the set is invalid.
+    scene
+        .delete_unseen(json!({"changed": true}), spec(json!("retain")))
+        .await?;
+    scene.until_gone("web").await?;
+    assert!(scene.config_map("nightly").await?.is_some());
+    scene.world.stop().await
+}
