@@ -224,6 +224,7 @@ impl PreparedAction {
                 _ if live.kept_keys.contains(key) => Release::WithData,
                 Goal::Desired(..) => Release::Dropped,
                 Goal::Empty(..) if live.has_copy => Release::Kept,
+                Goal::Empty(..) if live.leaves_data(key) => Release::WithData,
                 Goal::Empty(..) => Release::Final,
             }),
             _ => PreparedStep::Observe,

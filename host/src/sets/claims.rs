@@ -7,17 +7,19 @@ use configurator_cluster::faults::fault_of;
 use configurator_cluster::objects::{self, text};
 use configurator_core::desired::{marks, owner_ties, released};
 use configurator_core::fault::{Fault, FaultKind};
-use configurator_core::graph::data::{LastEntry, claim_prefixes, takes_claims_along};
+use configurator_core::graph::data::{
+    LastEntry, claim_prefixes, is_claim_name, takes_claims_along,
+};
 use configurator_core::graph::member::MemberKey;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::api::{Api, ApiResource, DynamicObject, Patch, PatchParams};
 use serde_json::{Value, json};
 
 use super::actions::{ActionOutcome, MemberActions};
-use super::applied::keyed_hash;
 use super::farewell::Farewell;
 use super::faults::invalid;
 use super::kinds::ServedKind;
+use super::release::Release;
 use super::requests::MemberRequests;
 use super::snapshot::generation;
 use crate::deletion::holders;
@@ -45,7 +47,7 @@ impl MemberActions<'_> {
             true => None,
             false => self.read(member).await?,
         };
-        let Some(live) = live.filter(|live| !claim_prefixes(live).is_empty()) else {
+        let Some(live) = live else {
             return Ok(None);
         };
         let entry =
@@ -59,7 +61,7 @@ impl MemberActions<'_> {
             Err(fault) if !fault.kind.is_outage() => fault,
             settled => return settled,
         };
-        if !stay {
+        if !stay || claim_prefixes(&live).is_empty() {
             return Ok(None);
         }
         // Under a policy that has always been `Retain`, no claim has a reference.
@@ -85,6 +87,9 @@ impl MemberActions<'_> {
     ) -> Result<Option<ActionOutcome>, Fault> {
         let (key, uid) = (member.0, text(live, "/metadata/uid"));
         let claims = self.claims_of(key, live).await?;
+        if claims.is_empty() && claim_prefixes(live).is_empty() {
+            return Ok(None);
+        }
         let current = match stay == takes_claims_along(live) {
             true => self.set_retention(member, live, stay).await?,
             false => live.clone(),
@@ -98,10 +103,10 @@ impl MemberActions<'_> {
         }
         let mut left = Vec::new();
         for found in &claims {
-            if stay && !self.is_preview {
-                self.untie(found, uid, farewell.leaving.is_pruned).await?;
-            }
             if stay || !owner_ties::refers_to(found, uid) && !self.is_preview {
+                if !self.is_preview {
+                    self.untie(found, uid).await?;
+                }
                 let claim = claim(key, text(found, "/metadata/name"));
                 self.record_left(&claim).await?;
                 left.push(claim);
@@ -128,15 +133,34 @@ impl MemberActions<'_> {
         objects::api_for(self.client.clone(), &kind, namespace)
     }
 
-    /// Returns the metadata of the claims that a StatefulSet has, or has had. Their labels may have changed.
+    /// Returns whether a claim is being deleted. In doubt, it is not.
+    pub(super) async fn is_going(self, claim: &MemberKey) -> bool {
+        let found = (self.claims_in(claim.namespace()))
+            .get_metadata_opt(claim.name())
+            .await;
+        matches!(found, Ok(Some(found)) if found.metadata.deletion_timestamp.is_some())
+    }
+
+    /// Returns the metadata of the claims that a StatefulSet has, or has had. Either their labels or their template may have changed.
     async fn claims_of(self, key: &MemberKey, live: &Value) -> Result<Vec<Value>, Fault> {
         let (prefixes, uid) = (claim_prefixes(live), text(live, "/metadata/uid"));
-        let api = self.claims_in(key.namespace());
+        let selector = live.pointer("/spec/selector/matchLabels");
+        let (api, selector) = (
+            self.claims_in(key.namespace()),
+            selector.and_then(Value::as_object),
+        );
         let listed = holders::list(&api, "the claims", |claim| {
             let name = claim.name.as_deref().unwrap_or_default();
             let mut numbers = prefixes.iter().filter_map(|it| name.strip_prefix(it));
+            let has_labels = selector.is_some_and(|selector| {
+                selector.iter().all(|(label, value)| {
+                    let own = claim.labels.as_ref().and_then(|all| all.get(label));
+                    own.is_some_and(|own| value == own)
+                })
+            });
             claim.deletion_timestamp.is_none()
                 && (numbers.any(|number| number.parse::<u32>().is_ok())
+                    || has_labels && is_claim_name(name, key.name())
                     || (claim.owner_references.iter().flatten()).any(|owner| owner.uid == uid))
         });
         let listed = listed.await?.into_iter();
@@ -167,8 +191,8 @@ impl MemberActions<'_> {
             .ok_or_else(|| invalid("admission has undone the change of its policy".to_owned()))
     }
 
-    /// Removes a claim's reference to the StatefulSet. After a prune, the claim also gets the note that `configurator sets kept` lists.
-    async fn untie(self, claim: &Value, workload: &str, is_pruned: bool) -> Result<(), Fault> {
+    /// Removes a claim's reference to the StatefulSet. The claim also gets the note that `configurator sets kept` lists.
+    async fn untie(self, claim: &Value, workload: &str) -> Result<(), Fault> {
         let (mut untied, mut patch) = (claim.clone(), json!({"metadata": {}}));
         let is_tied = owner_ties::remove_reference(&mut untied, workload);
         if is_tied {
@@ -178,14 +202,9 @@ impl MemberActions<'_> {
             );
             patch = json!({"metadata": {"resourceVersion": version, "ownerReferences": others}});
         }
-        let releaser = MemberRequests { run: self.run }.releaser();
-        if let Some(releaser) = releaser.filter(|_| is_pruned) {
-            let key = self.stores.key.get().await?;
-            let note =
-                releaser.sealed_note(text(claim, "/metadata/uid"), |note| keyed_hash(key, note));
+        let own = text(claim, "/metadata/uid");
+        if let Some(note) = self.note_of(Release::WithData, own).await? {
             released::add(&mut patch, &note);
-        } else if !is_tied {
-            return Ok(());
         }
         if let Some(permit) = self.permit {
             permit.ready(None).await;
@@ -197,6 +216,10 @@ impl MemberActions<'_> {
         let patched = api
             .patch_metadata(name, &PatchParams::default(), &Patch::Merge(&patch))
             .await;
+        if !is_tied {
+            // The note alone is not worth keeping the StatefulSet.
+            return Ok(());
+        }
         let patched = objects::if_exists(patched)
             .map_err(|error| fault_of(&format!("the claim {name}"), true, &error))?;
         match patched

@@ -116,6 +116,11 @@ impl MemberActions<'_> {
             .await
     }
 
+    /// Returns whether a set has retained an object with this name.
+    pub(super) async fn was_retained(self, key: &MemberKey) -> Result<bool, Fault> {
+        Ok(self.stores.config.get(&record_of(key)).await?.is_some())
+    }
+
     /// Forgets a retained member that its set is about to take back.
     pub(super) async fn forget_retained(self, key: &MemberKey) -> Result<(), Fault> {
         let writes = [record_of(key), self.left_record(key)].map(Write::Delete);

@@ -12,6 +12,7 @@ use configurator_core::graph::observation::Presence;
 
 use super::actions::{ActionOutcome, Entry, MemberActions, PreparedAction};
 use super::faults::invalid;
+use super::inventory::word::Word;
 use super::kinds::ServedKind;
 use super::live::LiveSet;
 use super::planning::Goal;
@@ -27,6 +28,8 @@ pub(super) struct Farewell {
     /// False if that entry may only add protection.
     pub(super) may_drop: bool,
     is_key: bool,
+    /// A member with data that remains in the set of a pruned key.
+    user: Option<MemberKey>,
     is_nested: bool,
     is_terminating: bool,
 }
@@ -50,6 +53,13 @@ impl LiveSet {
         key.is_volume()
             && member
                 .is_some_and(|it| it.removed_in.is_some() && it.facts.on_delete != OnDelete::Retain)
+    }
+
+    /// Returns whether a member is a volume or a key that outlives its deleted owner, unless all members do.
+    pub(super) fn leaves_data(&self, key: &MemberKey) -> bool {
+        self.stored.is_terminating
+            && self.stored.word != Word::Orphaned
+            && (key.is_volume() || key.group_kind() == ("", "Secret") && self.is_key(key))
     }
 
     /// Returns whether an entry or a member holds data, or is a key.
@@ -102,7 +112,13 @@ impl LiveSet {
             return None;
         }
         let is_pruned = known.member.as_ref()?.removed_in.is_some();
+        let entries = self
+            .desired
+            .iter()
+            .filter(|_| is_key && !self.stored.is_terminating);
+        let mut others = entries.flat_map(|desired| desired.members().map(|(_, key, _)| key));
         Some(Box::new(Farewell {
+            user: others.find(|key| Holding::of(key).needs_keys()).cloned(),
             leaving: Leaving { policy, is_pruned },
             last: self.last_entry(key, seen.and_then(|seen| seen.digest.as_deref())),
             entry: Entry::of(self, key),
@@ -121,12 +137,14 @@ impl MemberActions<'_> {
         key: &MemberKey,
         farewell: Option<&Farewell>,
     ) -> Result<Option<ActionOutcome>, Fault> {
-        if !farewell.is_some_and(|farewell| farewell.is_key) || self.is_hurried(key) {
-            return Ok(None);
-        }
-        let Some(data) = self.left_data().await? else {
+        let Some(farewell) = farewell.filter(|it| it.is_key && !self.is_hurried(key)) else {
             return Ok(None);
         };
+        let data = match &farewell.user {
+            Some(user) => Some(user.clone()),
+            None => self.left_data().await?,
+        };
+        let Some(data) = data else { return Ok(None) };
         if key.partition().is_some() {
             self.record_left(key).await?;
         }

@@ -103,6 +103,8 @@ pub(crate) struct LiveSet {
     pub(super) custom_pods: super::drains::CustomPods,
     /// The keys that stay with their data.
     pub(super) kept_keys: BTreeSet<MemberKey>,
+    /// The members that the host has deleted in order to create them again.
+    pub(super) replaced: BTreeSet<MemberKey>,
 }
 
 /// How far the newest answer of a handler may change what a deletion does.
@@ -272,6 +274,7 @@ impl LiveSet {
             },
             custom_pods: Default::default(),
             kept_keys: BTreeSet::new(),
+            replaced: BTreeSet::new(),
         }
     }
 

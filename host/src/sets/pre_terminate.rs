@@ -102,7 +102,7 @@ impl Preparation {
     fn failed(failure: Failure, redactor: &Redactor) -> Self {
         let mut failure = restart_instead_of_resend(failure);
         failure.fault.message = format!(
-            "the request {:?} of `pre-terminate` has failed: {}; to skip these requests, annotate the owner with {}=true",
+            "the request {:?} of `pre-terminate` has failed: {}; repair it. If you have done its work yourself, annotate the owner with {}=true",
             failure.request_name,
             redactor.redact(&failure.fault.message),
             marks::SKIP_PRE_TERMINATE
@@ -479,7 +479,7 @@ impl<'a> PreTerminator<'a> {
         Ok(match unready.first() {
             None => Preparation::Done,
             Some(request) => Preparation::Waiting(format!(
-                "the request {:?} of `pre-terminate`: its object is not ready; to skip these requests, annotate the owner with {}=true",
+                "the request {:?} of `pre-terminate`: its object is not ready; wait, or repair it. If you have done its work yourself, annotate the owner with {}=true",
                 request.name,
                 marks::SKIP_PRE_TERMINATE
             )),

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use configurator_core::backoff::mix;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
-use configurator_core::graph::data::Holding;
+use configurator_core::graph::data::{Holding, claim_prefixes, takes_claims_along};
 use configurator_core::graph::entry::{OnDelete, OnImmutable};
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{Rejection, RejectionKind};
@@ -39,6 +39,23 @@ pub(super) struct OutcomeRecorder<'a> {
 }
 
 impl<'a> OutcomeRecorder<'a> {
+    /// Warns about a member with data that the host has created again, after someone else has deleted it.
+    fn report_loss(&self, set: &mut LiveSet, key: &MemberKey, created: Option<&serde_json::Value>) {
+        let member = set.members.get(key).and_then(|known| known.member.as_ref());
+        let has_existed = member.is_some_and(|member| member.uid.is_some());
+        let takes_claims = |it| takes_claims_along(it) && !claim_prefixes(it).is_empty();
+        let loss = match Holding::of(key) {
+            _ if set.replaced.remove(key) || !has_existed => return,
+            Holding::Volume => "without its data",
+            Holding::Claims if created.is_some_and(takes_claims) => {
+                "but its claims have gone with it, unless that deletion has orphaned them"
+            }
+            _ => return,
+        };
+        let message = format!("{key} was deleted, so the host has created it again, {loss}");
+        self.events.warn("DataLost", message);
+    }
+
     pub(super) fn new(context: &SetContext<'a>) -> Self {
         Self {
             run: context.run,
@@ -61,13 +78,7 @@ impl<'a> OutcomeRecorder<'a> {
                 None
             }
             ActionOutcome::Created(response) => {
-                let member = set.members.get(key).and_then(|known| known.member.as_ref());
-                if key.is_volume() && member.is_some_and(|member| member.uid.is_some()) {
-                    let message = format!(
-                        "{key} was deleted, so the host has created it again, without its data"
-                    );
-                    self.events.warn("DataLost", message);
-                }
+                self.report_loss(set, key, object_in(&response).as_ref());
                 match object_in(&response) {
                     Some(object) => {
                         set.observe(key, Some(&object), ReadSource::Write, now);

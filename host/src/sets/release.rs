@@ -25,7 +25,7 @@ pub(super) enum Release {
     Dropped,
     /// A copy of the inventory lists it for the Configurator's successor.
     Kept,
-    /// It is a key whose data stays. Any owner with the same name may take it back.
+    /// It is data or a key that stays. Any owner with the same name may take a key back.
     WithData,
     /// Its set ends.
     Final,
@@ -57,6 +57,29 @@ impl MemberActions<'_> {
             .await
     }
 
+    /// Returns the note that a release leaves on the object with this uid.
+    pub(super) async fn note_of(
+        self,
+        release: Release,
+        uid: &str,
+    ) -> Result<Option<String>, Fault> {
+        let (requests, key) = (
+            MemberRequests { run: self.run },
+            self.stores.key.get().await?,
+        );
+        let seal = |note: &str| keyed_hash(key, note);
+        Ok(requests.releaser().and_then(|releaser| match release {
+            Release::Dropped => Some(releaser.sealed_note(uid, seal)),
+            Release::WithData => {
+                let ObjectRef { namespace, name } = &self.run.members().first()?.key;
+                let owner = &format!("{namespace}/{name}");
+                Some(Releaser { owner, ..releaser }.sealed_note(uid, seal))
+            }
+            Release::Kept => Some(releaser.note(uid)),
+            Release::Final => None,
+        }))
+    }
+
     /// Removes all marks and the reference to the owner. The member's other fields stay.
     pub(super) async fn release(
         self,
@@ -73,17 +96,7 @@ impl MemberActions<'_> {
         if marks::is_pruning(&live) {
             self.unmark(member, uid).await?;
         }
-        let (releaser, key) = (requests.releaser(), self.stores.key.get().await?);
-        let note = releaser.and_then(|releaser| match release {
-            Release::Dropped => Some(releaser.sealed_note(uid, |note| keyed_hash(key, note))),
-            Release::WithData => {
-                let ObjectRef { namespace, name } = &self.run.members().first()?.key;
-                let owner = &format!("{namespace}/{name}");
-                Some(Releaser { owner, ..releaser }.sealed_note(uid, |note| keyed_hash(key, note)))
-            }
-            Release::Kept => Some(releaser.note(uid)),
-            Release::Final => None,
-        });
+        let (releaser, note) = (requests.releaser(), self.note_of(release, uid).await?);
         let mut written = None;
         for operation in requests.release(member, &live, note.as_deref())? {
             written = self.send(member.0, &operation).await?;

@@ -169,6 +169,10 @@ impl<'a> Attempt<'a> {
                     } if Holding::of(&prepared.key) == Holding::Custom => {
                         set.custom_pods = CustomPods::Unseen;
                     }
+                    PreparedStep::Delete {
+                        purpose: Purpose::Replacement,
+                        ..
+                    } => drop(set.replaced.insert(prepared.key.clone())),
                     PreparedStep::Release(_) => {
                         self.events.report_pruned_volume(set, &prepared.key)
                     }

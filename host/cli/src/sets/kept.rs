@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use anyhow::Context as _;
 use configurator_cluster::objects;
 use configurator_core::desired::released;
+use configurator_core::graph::data::is_claim_name;
 use configurator_resource::key_of;
 use kube::api::{ApiResource, GroupVersionKind, ListParams};
 use kube::{Client, ResourceExt as _};
@@ -25,10 +26,12 @@ const KINDS: [(&str, &str, bool); 5] = [
 /// Lists the objects in a namespace. An empty one selects the whole cluster.
 pub(super) async fn list(client: &Client, namespace: &str) -> anyhow::Result<Listing<3>> {
     let sets = super::all_sets(client, namespace).await?;
+    let owners = sets.iter().map(|set| &set.spec.owner);
     let owners = HashMap::<_, _>::from_iter(
-        sets.iter()
-            .map(|set| (&*set.spec.owner.uid, &set.spec.owner)),
+        owners.map(|owner| (&*owner.uid, format!("{}/{}", owner.namespace, owner.name))),
     );
+    let members = sets.iter().flat_map(|set| &set.spec.members);
+    let workloads = Vec::from_iter(members.filter(|member| member.kind == "StatefulSet"));
     let mut rows = Vec::new();
     for (group, kind, _) in KINDS
         .into_iter()
@@ -52,11 +55,17 @@ pub(super) async fn list(client: &Client, namespace: &str) -> anyhow::Result<Lis
             next = objects::next_page(params, &page.metadata);
             rows.extend(page.iter().filter_map(|object| {
                 let noted = released::owner_in(object.annotations().get(released::ANNOTATION)?)?;
-                let owner = owners.get(noted).map_or_else(|| noted.to_owned(), ToString::to_string);
-                let name = key_of(object).to_string();
+                let owner = owners.get(noted).map_or(noted, String::as_str);
+                let key = key_of(object);
+                // A StatefulSet that returns uses its claims again.
+                let is_used = workloads.iter().any(|it| it.namespace == key.namespace && is_claim_name(&key.name, &it.name));
+                if is_used && kind == "PersistentVolumeClaim" {
+                    return None;
+                }
+                let name = key.to_string();
                 Some(Row {
                     item: json!({"kind": kind, "namespace": object.namespace(), "name": object.name_any(), "owner": owner}),
-                    cells: [name.clone(), kind.to_owned(), owner],
+                    cells: [name.clone(), kind.to_owned(), owner.to_owned()],
                     name,
                 })
             }));

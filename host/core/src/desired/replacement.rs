@@ -70,6 +70,11 @@ pub enum Loss {
         "its Pods cannot get the volume of a new claim template; delete it with `--cascade=orphan`, and then delete its Pods one by one"
     )]
     Volumes,
+    /// The Pods would start on empty volumes.
+    #[error(
+        "a claim template has another name, so its Pods would not find their data; revert that name"
+    )]
+    Template,
 }
 
 impl Purpose {
@@ -112,8 +117,10 @@ impl Purpose {
             (Cascade::PodsAndClaims, Some(successor)) => {
                 let has_pods = at(live, "/spec/replicas").is_none_or(|count| count != 0);
                 let adds_claim = !claim_names(successor.created).is_subset(&claim_names(live));
+                let drops_claim = !claim_names(live).is_subset(&claim_names(successor.created));
                 (!successor.selects_pods)
                     .then_some(Loss::Pods)
+                    .or((adds_claim && drops_claim).then_some(Loss::Template))
                     .or(adds_claim.then_some(Loss::Volumes))
                     .filter(|_| has_pods)
             }

@@ -137,6 +137,15 @@ pub fn claim_prefixes(workload: &Value) -> Vec<String> {
     Vec::from_iter(templates.map(|claim| format!("{}-{name}-", text(claim, "/metadata/name"))))
 }
 
+/// Returns whether some template of the StatefulSet with this name could give a claim its name.
+#[must_use]
+pub fn is_claim_name(claim: &str, workload: &str) -> bool {
+    claim.rsplit_once('-').is_some_and(|(start, number)| {
+        let template = start.strip_suffix(workload);
+        number.parse::<u32>().is_ok() && template.is_some_and(|it| it.ends_with('-'))
+    })
+}
+
 /// Returns whether an object has the finalizer of a Configurator, so that its deletion takes a set along or runs a cleanup.
 #[must_use]
 pub fn is_nested_owner(object: &Value) -> bool {

@@ -621,8 +621,12 @@ fn step(
         Ownership::Unowned => match (on_existing, member) {
             (OnExisting::Refuse, _) => {
                 return Step::Failed(format!(
-                    "{} exists and belongs to no set; set `on-existing` to `adopt`, or choose another name",
-                    entry.key
+                    "{} exists and belongs to no set; set `on-existing` to `adopt`{}",
+                    entry.key,
+                    match super::data::Holding::of(&entry.key) {
+                        super::data::Holding::Nothing => ", or choose another name",
+                        _ => "",
+                    }
                 ));
             }
             (_, None) => return Step::Record,

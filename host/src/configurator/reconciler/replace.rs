@@ -147,7 +147,7 @@ impl Reconciler {
         let finalizer = by_finalizer.then(|| {
             Box::new(
                 Finalizer::new(client.clone(), resource.clone(), &key)
-                    .for_resource(&declared)
+                    .for_resource(declared)
                     .of_worker(cache.clone(), objects.part(|record| &mut record.finalizer)),
             )
         });

@@ -575,7 +575,7 @@ impl InventoryStore {
         }
     }
 
-    async fn get(&self, name: &ObjectRef) -> Result<Option<ObjectSet>, Fault> {
+    pub(super) async fn get(&self, name: &ObjectRef) -> Result<Option<ObjectSet>, Fault> {
         let found = self.api(&name.namespace).get_opt(&name.name).await;
         found.map_err(|error| fault_of(&format!("the ObjectSet {name}"), false, &error))
     }

@@ -10,6 +10,7 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::desired::replacement::Purpose;
 use configurator_core::document::Document;
 use configurator_core::fault::Fault;
+use configurator_core::graph::data::{Holding, is_claim_name};
 use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::graph::health::health;
 use configurator_core::graph::member::MemberKey;
@@ -87,19 +88,15 @@ impl Job {
             .then_some(ttl)
     }
 
-    /// Returns a claim that the Job mounts, and that the set deletes.
-    fn held_claim(&self, set: &LiveSet, policy: TerminationPolicy) -> Option<MemberKey> {
+    /// Returns the claims that the Job mounts.
+    fn claims(&self) -> Vec<MemberKey> {
         let volumes = items(&self.body, "/spec/template/spec/volumes").iter();
-        let mut claims = volumes.map(|volume| MemberKey::Kubernetes {
+        Vec::from_iter(volumes.map(|volume| MemberKey::Kubernetes {
             group: String::new(),
             kind: "PersistentVolumeClaim".to_owned(),
             namespace: self.key.namespace().to_owned(),
             name: text(volume, "/persistentVolumeClaim/claimName").to_owned(),
-        });
-        claims.find(|key| {
-            let member = set.members.get(key).and_then(|known| known.member.as_ref());
-            member.is_some_and(|member| !set.members.retains(key, member, policy))
-        })
+        }))
     }
 }
 
@@ -141,7 +138,7 @@ pub(super) fn refuse_stale(
 }
 
 impl PreTerminator<'_> {
-    /// Lets go of the Jobs whose results no longer matter. Returns whether one that holds a claim still runs.
+    /// Lets go of the Jobs whose results no longer matter. Returns whether the host must look again, because one may still hold a claim.
     ///
     /// # Errors
     /// Fails in an outage. Any other fault is an Event, because the deletion can go on.
@@ -156,7 +153,24 @@ impl PreTerminator<'_> {
             let Some(job) = sent.and_then(|sent| Job::of(self.run, request, &sent.object)) else {
                 continue;
             };
-            let claim = job.held_claim(set, policy);
+            let deleted = || {
+                let all = set.members.inventory();
+                all.filter(|(key, member)| !set.members.retains(key, member, policy))
+                    .map(|(key, _)| key)
+            };
+            let mut claim = None;
+            for mounted in job.claims() {
+                // The garbage collector takes the claims of a StatefulSet, and no watch of the set shows that.
+                let may_follow = deleted().any(|key| {
+                    Holding::of(key) == Holding::Claims && is_claim_name(mounted.name(), key.name())
+                });
+                is_running |= may_follow;
+                if deleted().any(|key| *key == mounted)
+                    || may_follow && self.actions.is_going(&mounted).await
+                {
+                    claim = Some(mounted);
+                }
+            }
             match self.end_job(&job, claim.is_some(), now).await {
                 Ok(runs) => is_running |= runs,
                 Err(fault) if fault.kind.is_outage() => return Err(fault),

@@ -6,8 +6,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_cluster::objects::text;
+use configurator_core::desired::marks;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::graph::deletion::TerminationPolicy;
+use configurator_core::graph::member::MemberKey;
+use configurator_core::request::ObjectRef;
 use configurator_core::run::{RunMember, SetOutcome};
 use serde_json::Value;
 
@@ -155,6 +158,12 @@ impl SetRun<'_> {
                 .await?;
             return Ok(SetOutcome::Ready(Vec::new()).into());
         }
+        if is_alive
+            && teardown.is_some()
+            && let Some(outcome) = Box::pin(self.follow_parent(member, &object)).await?
+        {
+            return Ok(outcome.into());
+        }
         let owner = inventory_owner(run, member);
         let TakenSet {
             live,
@@ -246,6 +255,51 @@ impl SetRun<'_> {
                 outcome => outcome,
             },
         ))
+    }
+
+    /// Leaves a live owner of a deleted Configurator to the set that has it as a member. Returns `None` if no such set has a say.
+    async fn follow_parent(
+        &self,
+        member: &RunMember,
+        object: &Value,
+    ) -> Result<Option<SetOutcome>, Fault> {
+        let configurator = self.context.run.configurator();
+        if let Some((namespace, name)) =
+            marks::annotation(object, marks::OBJECT_SET).and_then(|it| it.split_once('/'))
+        {
+            let (namespace, name) = (namespace.to_owned(), name.to_owned());
+            let is_reachable = [&*namespace, ""].contains(&&*configurator.key.namespace);
+            let parent = match is_reachable {
+                true => {
+                    (self
+                        .context
+                        .sets
+                        .inventories
+                        .get(&ObjectRef { namespace, name }))
+                    .await?
+                }
+                false => None,
+            };
+            let has_say = parent.is_some_and(|it| {
+                it.spec.configurator.uid == configurator.uid && it.spec.owner.uid != member.uid
+            });
+            let wake_at = Some(self.context.clock.now().after(POLL_INTERVAL));
+            return Ok(has_say.then_some(SetOutcome::Waiting { wake_at }));
+        }
+        let key = MemberKey::Kubernetes {
+            group: configurator.watch.group.clone(),
+            kind: configurator.watch.kind.clone(),
+            namespace: member.key.namespace.clone(),
+            name: member.key.name.clone(),
+        };
+        if !MemberActions::new(&self.context).was_retained(&key).await? {
+            return Ok(None);
+        }
+        let reason = "its Configurator is being deleted, and another set has retained it";
+        Abandonment::new(&self.context)
+            .abandon(member, reason)
+            .await?;
+        Ok(Some(SetOutcome::Ready(Vec::new())))
     }
 
     /// Saves that the members of an owner stay, if its deletion has asked for that. The next host could not find it out.

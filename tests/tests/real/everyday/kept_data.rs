@@ -4,8 +4,9 @@ use anyhow::Result;
 use kube::api::DeleteParams;
 use serde_json::{Value, json};
 
-use super::last_words::{CLAIM, SECRET, claim};
-use super::{THING, member, pass};
+use super::last_words::{CLAIM, SECRET, backup, claim};
+use super::replacements::{STATEFUL_SET, database};
+use super::{CONFIGURATOR, THING, member, pass};
 use crate::sets::scene::{Scene, entry, thing_entry};
 use crate::sets::stores::secret;
 
@@ -191,4 +192,113 @@ async fn the_call_before_a_deletion_has_the_last_tick() -> Result<()> {
     scene.until_gone("web").await?;
     assert!(scene.config_map("nightly").await?.is_some());
     scene.world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_pruned_key_stays_only_beside_data() -> Result<()> {
+    for (rest, stays) in [(claim(None), true), (entry("other", "1"), false)] {
+        let scene = Scene::embedded("live-data").await?;
+        scene.owner("web", json!([rest, login("first")])).await?;
+        scene.until_state("web", "Ready").await?;
+        scene.owner("web", json!([rest])).await?;
+        pass(30).await;
+        assert_eq!(scene.until_state("web", "Ready").await?.objects, 1);
+        assert_eq!(scene.has(SECRET, "login").await?, stays);
+        scene.world.stop().await?;
+    }
+    Ok(())
+}
+
+impl Scene {
+    /// Creates a claim as the controller of the StatefulSet `db` would. Only one of its present template refers to it.
+    async fn claim_of_database(&self, template: &str, finalizers: Value) -> Result<()> {
+        let uid = &self.existing(STATEFUL_SET, "db").await?["metadata"]["uid"];
+        let owner = json!({"apiVersion": STATEFUL_SET.0, "kind": STATEFUL_SET.1, "name": "db", "uid": uid, "blockOwnerDeletion": true});
+        let mut object = claim(None)["object"].take();
+        object["metadata"] = json!({
+            "namespace": self.name, "name": format!("{template}-db-0"), "labels": {"app": "db"},
+            "ownerReferences": Vec::from_iter((template == "data").then_some(owner)), "finalizers": finalizers,
+        });
+        self.world.apply(&object).await
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_key_stays_with_the_claim_of_an_earlier_template() -> Result<()> {
+    let scene = Scene::embedded("old-template").await?;
+    let entries = json!([database("1Gi"), login("first")]);
+    scene.owner("web", entries).await?;
+    scene.until_state("web", "Ready").await?;
+    scene.claim_of_database("earlier", json!([])).await?;
+    scene.delete_owner("web").await?;
+    scene.until_gone("web").await?;
+    for (kind, name) in [(SECRET, "login"), (CLAIM, "earlier-db-0")] {
+        let kept = scene.existing(kind, name).await?;
+        assert!(kept["metadata"]["annotations"]["configurator.dev/released"].is_string());
+    }
+    scene.world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_stateful_set_that_someone_has_deleted_returns_with_a_warning() -> Result<()> {
+    let scene = Scene::embedded("lost-claims").await?;
+    scene.owner("web", json!([database("1Gi")])).await?;
+    scene.until_state("web", "Ready").await?;
+    let workloads = scene.api(STATEFUL_SET.0, STATEFUL_SET.1).await?;
+    workloads.delete("db", &DeleteParams::background()).await?;
+    let events = scene.events("DataLost").await?.concat();
+    assert!(events.contains("its claims have gone"), "{events}");
+    scene.world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_finished_backup_lets_go_of_the_claim_of_a_stateful_set() -> Result<()> {
+    let scene = Scene::embedded("held-claim").await?;
+    let volumes = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data-db-0"}}]);
+    let mounting = json!({"template": {"spec": {"volumes": volumes}}});
+    let set =
+        json!({"entries": [database("1Gi")], "preTerminate": [backup(&scene, "backup", mounting)]});
+    scene.owner_of_set("web", set).await?;
+    scene.until_state("web", "Ready").await?;
+    let protection = json!(["sets.example/used"]);
+    scene.claim_of_database("data", protection).await?;
+    scene.delete_owner("web").await?;
+    scene.until_reason("web", "its object is not ready").await?;
+    scene.end_backup(true).await?;
+    pass(60).await;
+    assert!(!scene.has(("batch/v1", "Job"), "last").await?);
+    scene.world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_nested_owner_of_a_deleted_configurator_goes_by_its_parent() -> Result<()> {
+    for (on_delete, policy, stays) in [
+        (None, "Delete", false),
+        (Some("retain"), "Delete", true),
+        (None, "DoNotTerminate", true),
+    ] {
+        let scene = Scene::embedded("teardown").await?;
+        scene
+            .with_spec(json!({"deletion": {"sets": "Delete"}}))
+            .await?;
+        let inner = scene.manifest("inner", &json!({"entries": [claim(None)]}));
+        let entries = json!([{"name": "inner", "object": inner, "onDelete": on_delete}]);
+        let set = json!({"entries": entries, "terminationPolicy": policy});
+        scene.owner_of_set("web", set).await?;
+        scene.until_state("inner", "Ready").await?;
+        let configurators = scene.api(CONFIGURATOR.0, CONFIGURATOR.1).await?;
+        (configurators.delete(&scene.name, &DeleteParams::default())).await?;
+        pass(120).await;
+        assert_eq!(
+            scene.has(CLAIM, "data").await?,
+            stays,
+            "{on_delete:?} {policy}"
+        );
+        assert_eq!(
+            scene.has(CONFIGURATOR, &scene.name).await?,
+            policy != "Delete"
+        );
+        scene.world.stop().await?;
+    }
+    Ok(())
 }

@@ -20,7 +20,7 @@ pub(super) fn claim(on_delete: Option<&str>) -> Value {
     claim
 }
 
-fn backup(scene: &Scene, image: &str, mut spec: Value) -> Value {
+pub(super) fn backup(scene: &Scene, image: &str, mut spec: Value) -> Value {
     json_patch::merge(
         &mut spec,
         &json!({"template": {"spec": {"restartPolicy": "Never", "containers": [{"name": "main", "image": image}]}}}),
@@ -40,7 +40,7 @@ impl Scene {
         self.delete_owner("web").await
     }
 
-    async fn end_backup(&self, has_succeeded: bool) -> Result<()> {
+    pub(super) async fn end_backup(&self, has_succeeded: bool) -> Result<()> {
         let is = |kind| json!({"type": kind, "status": "True"});
         let time = "2026-01-01T00:00:00Z";
         let status = match has_succeeded {

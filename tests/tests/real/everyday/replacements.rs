@@ -7,14 +7,14 @@ use super::{deployment, member};
 use crate::sets::previewing::merged;
 use crate::sets::scene::{CONFIG_MAP, Scene, entry, on_both};
 
-const STATEFUL_SET: (&str, &str) = ("apps/v1", "StatefulSet");
+pub(super) const STATEFUL_SET: (&str, &str) = ("apps/v1", "StatefulSet");
 const CLAIM: (&str, &str) = ("v1", "PersistentVolumeClaim");
 
 fn storage(size: &str) -> Value {
     json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": size}}})
 }
 
-fn database(size: &str) -> Value {
+pub(super) fn database(size: &str) -> Value {
     let spec = json!({
         "replicas": null, "serviceName": "db", "persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Delete"},
         "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": storage(size)}],

@@ -117,7 +117,7 @@ impl History {
 }
 
 fn draw_interruption(dice: &Dice, is_calm: bool) -> Option<Interruption> {
-    let if_calm = |interruption| Some(interruption).filter(|_| is_calm);
+    let if_calm = |interruption| is_calm.then_some(interruption);
     dice.pick(&[
         None,
         None,
