@@ -247,7 +247,7 @@ effects:
           manager: cfgr/default/postgres
           operation: Update
           time: "2026-01-31T08:05:00Z"
-        .metadata.resourceVersion: "29"
+        .metadata.resourceVersion: "30"
     - again: after 3600s
     - "status, changed":
         ".conditions[0].message": ""

@@ -382,7 +382,7 @@ impl Finalizer {
         is_wanted: impl Fn(&ObjectMeta) -> bool,
     ) -> Result<Vec<(ObjectRef, String)>, Fault> {
         let api = objects::api_for(self.client.clone(), &self.resource, &self.namespace);
-        let holders = super::holders::list(&api, super::holders::HOLDERS, |object| {
+        let holders = crate::watching::metadata::list(&api, super::holders::HOLDERS, |object| {
             let mut finalizers = object.finalizers.iter().flatten();
             finalizers.any(|name| *name == self.name) && is_wanted(object)
         })

@@ -14,9 +14,7 @@ use configurator_core::request::ObjectRef;
 use configurator_core::restore;
 use configurator_resource::object_set::ObjectSet;
 use configurator_resource::{self as resource, Configurator, key_of};
-use kube::api::{
-    Api, ApiResource, DeleteParams, DynamicObject, ListParams, ObjectMeta, PartialObjectMeta,
-};
+use kube::api::{Api, ApiResource, DeleteParams, ListParams, ObjectMeta};
 use kube::discovery::Scope;
 use kube::{Client, ResourceExt as _};
 use serde_json::json;
@@ -71,32 +69,6 @@ pub(crate) async fn find_kind(
 
 /// The description of a list of holders in a fault.
 pub(crate) const HOLDERS: &str = "listing objects with the finalizer";
-
-/// Lists the metadata of the objects that `is_wanted` accepts.
-pub(crate) async fn list(
-    api: &Api<DynamicObject>,
-    description: &str,
-    is_wanted: impl Fn(&ObjectMeta) -> bool,
-) -> Result<Vec<PartialObjectMeta<DynamicObject>>, Fault> {
-    let mut found = Vec::new();
-    let mut next = Some(ListParams::default().limit(500));
-    while let Some(params) = next {
-        let page = api
-            .list_metadata(&params)
-            .await
-            .map_err(|error| fault_of(description, false, &error))?;
-        next = objects::next_page(params, &page.metadata);
-        for mut object in page
-            .items
-            .into_iter()
-            .filter(|object| is_wanted(&object.metadata))
-        {
-            (object.metadata.managed_fields, object.metadata.annotations) = (None, None);
-            found.push(object);
-        }
-    }
-    Ok(found)
-}
 
 /// An object that has the finalizer of a Configurator, or an inventory.
 #[derive(Debug)]
@@ -180,7 +152,7 @@ impl Holder {
             let Some(resource) = find_kind(client, &kind, namespace).await? else {
                 continue;
             };
-            for object in list(
+            for object in crate::watching::metadata::list(
                 &objects::api_for(client.clone(), &resource, namespace),
                 HOLDERS,
                 is_holder,

@@ -104,8 +104,10 @@ impl Ledger {
             let api = objects::api_for(client.clone(), kind, namespace);
             let is_marked =
                 |uid: &Option<String>| uid.as_deref().is_some_and(|uid| uids.contains(uid));
-            for object in
-                holders::list(&api, "the watched objects", |it| is_marked(&it.uid)).await?
+            for object in crate::watching::metadata::list(&api, "the watched objects", |it| {
+                is_marked(&it.uid)
+            })
+            .await?
             {
                 let claimed = [(key_of(&object), object.uid().unwrap_or_default())];
                 self.record(&claimed, &[]).await?;

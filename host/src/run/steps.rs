@@ -19,6 +19,8 @@ const INQUIRY_PAUSE: Duration = Duration::from_secs(5);
 
 /// Executes steps until the performer ends the run. Boxes the futures of sets, so that other runs do not copy them.
 pub(crate) async fn run_steps<P: Performer>(performer: &mut P, mut step: Step) -> P::End {
+    // A cleanup that its set holds may report a status, but sends no write.
+    let mut held_until = None;
     if matches!(step, Step::Call(_))
         && performer.run().chain() == Chain::Deletion
         && performer.run().configurator().deletion.is_handled()
@@ -26,12 +28,22 @@ pub(crate) async fn run_steps<P: Performer>(performer: &mut P, mut step: Step) -
     {
         match Box::pin(delete_members(performer, Moment::BeforeCleanup)).await {
             ControlFlow::Continue(SetOutcome::Ready(_)) => {}
+            ControlFlow::Continue(SetOutcome::Waiting { wake_at }) => held_until = Some(wake_at),
             ControlFlow::Continue(outcome) => step = performer.on_set(outcome),
             ControlFlow::Break(end) => return end,
         }
     }
     loop {
         step = checked(performer, step).await;
+        if let (Step::Execute(plan), Some(wake_at)) = (&step, held_until)
+            && plan
+                .steps
+                .iter()
+                .any(configurator_core::plan::PlannedStep::is_effect)
+        {
+            let now = performer.now();
+            step = performer.run().hold_phase(wake_at.map(|at| at.since(now)));
+        }
         performer.before_step(&step);
         let next = match step {
             Step::Call(call) => performer.call_handler(call).await,

@@ -315,10 +315,11 @@ impl<'a> MemberActions<'a> {
                 start.await;
                 match prepared.step {
                     // The copy of the inventory protects the containers, but not from an earlier release.
-                    PreparedStep::Release(Release::Kept) if !key.is_volume() => {}
                     PreparedStep::Release(release) => {
-                        Box::pin(self.record_retained(key)).await?;
-                        if release != Release::Kept && Holding::of(key).needs_keys() {
+                        if release != Release::Kept || key.is_volume() {
+                            Box::pin(self.record_retained(key)).await?;
+                        }
+                        if Holding::of(key).needs_keys() {
                             Box::pin(self.record_left(key)).await?;
                         }
                     }

@@ -22,7 +22,6 @@ use super::kinds::ServedKind;
 use super::release::Release;
 use super::requests::MemberRequests;
 use super::snapshot::generation;
-use crate::deletion::holders;
 
 type Member<'a> = (&'a MemberKey, &'a ServedKind);
 
@@ -149,7 +148,7 @@ impl MemberActions<'_> {
             self.claims_in(key.namespace()),
             selector.and_then(Value::as_object),
         );
-        let listed = holders::list(&api, "the claims", |claim| {
+        let listed = crate::watching::metadata::list(&api, "the claims", |claim| {
             let name = claim.name.as_deref().unwrap_or_default();
             let mut numbers = prefixes.iter().filter_map(|it| name.strip_prefix(it));
             let has_labels = selector.is_some_and(|selector| {
@@ -177,12 +176,12 @@ impl MemberActions<'_> {
     ) -> Result<Value, Fault> {
         let policy = json!({"whenDeleted": if stay { "Retain" } else { "Delete" }});
         let mut fields = json!({"spec": {"persistentVolumeClaimRetentionPolicy": policy}});
-        // The same field manager has that mark.
-        if let Some(mark) = marks::annotation(live, marks::PRUNING) {
-            json_patch::merge(
-                &mut fields,
-                &json!({"metadata": {"annotations": {marks::PRUNING: mark}}}),
-            );
+        // The same field manager has these marks.
+        for name in [marks::PRUNING, released::ANNOTATION] {
+            if let Some(mark) = marks::annotation(live, name) {
+                let annotations = json!({"metadata": {"annotations": {name: mark}}});
+                json_patch::merge(&mut fields, &annotations);
+            }
         }
         let requests = MemberRequests { run: self.run };
         let operation = requests.amend(member, &fields, text(live, "/metadata/uid"))?;

@@ -2,4 +2,5 @@
 
 pub(crate) mod informers;
 pub(crate) mod mailbox;
+pub(crate) mod metadata;
 pub(crate) mod watched;

@@ -146,7 +146,11 @@ impl Scene {
     async fn set(&self) -> Result<Option<ObjectSet>> {
         // The CRDs that another scene's host applies take a moment to become available.
         let api: Api<ObjectSet> = Api::namespaced(with_retries(&self.world.client), self.name);
-        Ok(api.list(&ListParams::default()).await?.items.pop())
+        Ok(api
+            .list(&ListParams::default().labels("!configurator.dev/witness"))
+            .await?
+            .items
+            .pop())
     }
 
     async fn status(&self) -> Result<ObjectSetStatus> {

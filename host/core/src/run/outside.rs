@@ -295,6 +295,14 @@ impl Run {
         self.skip_phases()
     }
 
+    /// Drops the output of a cleanup whose requests must wait for its set. The phase starts again when the run resumes.
+    pub fn hold_phase(&mut self, after: Option<std::time::Duration>) -> Step {
+        self.abort_rounds();
+        self.outside.attempt = Attempt::default();
+        self.pending = super::Effects::default();
+        Step::Pause(super::Pause::Members { after })
+    }
+
     /// Skips the remaining phases of a cleanup, and continues with the set.
     pub fn skip_phases(&mut self) -> Step {
         self.abort_rounds();

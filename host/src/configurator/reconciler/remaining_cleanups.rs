@@ -133,7 +133,7 @@ async fn live_uids(
         return Ok(HashSet::new());
     };
     let api = objects::api_for(client.clone(), &kind, namespace);
-    let live = holders::list(&api, "the watched objects", |object| {
+    let live = crate::watching::metadata::list(&api, "the watched objects", |object| {
         object.deletion_timestamp.is_none()
     })
     .await?;

@@ -1,7 +1,7 @@
 //! The *witness* of a set with data shows a deletion with `--cascade=orphan`, even if no host was running.
 //!
 //! The garbage collector then removes all references to the owner. The inventory must have none, because a foreground deletion would take
-//! it. So a second, empty `ObjectSet` refers to the owner, and names the owner's uid in an annotation. Only a witness that still exists, and
+//! it. So a second, empty `ObjectSet` refers to the owner, and names the owner's uid in a label. Only a witness that still exists, and
 //! has lost its reference to the present uid, means that the members stay. A restore changes that uid.
 
 use configurator_cluster::faults::fault_of;
@@ -17,7 +17,7 @@ use serde_json::json;
 
 use super::{InventoryStore, StoredInventory};
 
-const ANNOTATION: &str = "configurator.dev/witness";
+const LABEL: &str = "configurator.dev/witness";
 
 impl InventoryStore {
     fn witness_of(&self, owner: &SetOwner) -> ObjectRef {
@@ -40,7 +40,7 @@ impl InventoryStore {
         let reference = json!({"apiVersion": owner.api_version, "kind": owner.kind, "name": owner.name, "uid": owner.uid});
         let ready = json!({"type": "Ready", "status": "True", "reason": "Witness", "message": "", "lastTransitionTime": now.to_string()});
         let witness = json!({
-            "metadata": {"name": name, "annotations": {ANNOTATION: owner.uid}, "ownerReferences": [reference]},
+            "metadata": {"name": name, "labels": {LABEL: owner.uid}, "ownerReferences": [reference]},
             "spec": {
                 "owner": SetOwner::default(), "configurator": {"name": "", "uid": ""},
                 "terminationPolicy": "", "version": 0, "sequence": 0, "seal": "",
@@ -79,7 +79,7 @@ impl InventoryStore {
     /// Returns the witness, if it is one for this uid.
     async fn read_witness(&self, owner: &SetOwner) -> Result<Option<ObjectSet>, Fault> {
         let found = self.get(&self.witness_of(owner)).await?;
-        Ok(found.filter(|found| found.annotations().get(ANNOTATION) == Some(&owner.uid)))
+        Ok(found.filter(|found| found.labels().get(LABEL) == Some(&owner.uid)))
     }
 
     pub(super) async fn delete_witness(&self, owner: &SetOwner) -> Result<(), Fault> {

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use configurator_core::desired::last_word::{Authority, has_new_generation};
 use configurator_core::fault::Fault;
 use configurator_core::graph::data::{Holding, LastEntry};
+use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::graph::entry::OnDelete;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::handler::WatchEvent;
@@ -52,8 +53,11 @@ impl SetRun<'_> {
         (member, live): (&RunMember, &Value),
         reply: Option<Reply>,
     ) -> Result<Option<Question>, Fault> {
-        if !set.stored.exists() || set.stored.word == Word::Orphaned {
+        if !set.stored.exists() {
             return Ok(None);
+        }
+        if set.stored.word == Word::Orphaned {
+            return self.hear_policy(set, (member, live), reply).await;
         }
         if let Some(reply) = reply {
             self.take_reply(set, live, reply).await?;
@@ -69,6 +73,37 @@ impl SetRun<'_> {
             }));
         }
         set.stored.set_word(word);
+        Ok(None)
+    }
+
+    /// After `--cascade=orphan`, all members stay. An answer then only tells whether `DoNotTerminate` still holds the deletion.
+    async fn hear_policy(
+        &self,
+        set: &mut LiveSet,
+        (member, live): (&RunMember, &Value),
+        reply: Option<Reply>,
+    ) -> Result<Option<Question>, Fault> {
+        if policy_of(&set.stored.termination_policy, live) != TerminationPolicy::DoNotTerminate {
+            return Ok(None);
+        }
+        let Some(reply) = reply else {
+            let (owner, word) = self.without_deletion(member, live).await?;
+            return Ok(Some(Question {
+                owner,
+                word,
+                has_changed: true,
+                is_needed: true,
+            }));
+        };
+        if let Ok((request, missed)) = &reply.set {
+            let key = self.context.sets.key.get().await?;
+            set.answer.missed = set.stored.notes.first_new(key, missed).cloned();
+            if set.answer.missed.is_none() && !request.is_partial {
+                set.stored.termination_policy =
+                    policy_text(request.set.termination_policy.as_ref());
+                self.storage.save(set).await?;
+            }
+        }
         Ok(None)
     }
 

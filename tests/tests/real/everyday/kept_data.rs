@@ -302,3 +302,54 @@ async fn a_nested_owner_of_a_deleted_configurator_goes_by_its_parent() -> Result
     }
     Ok(())
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_stateful_set_that_loses_its_entry_during_an_uninstall_leaves_the_key() -> Result<()> {
+    let scene = Scene::embedded("uninstalled").await?;
+    let keeping = json!({"deletion": {"sets": "Keep"}});
+    scene.with_spec(keeping.clone()).await?;
+    let entries = json!([database("1Gi"), login("first")]);
+    scene.owner("web", entries).await?;
+    scene.until_state("web", "Ready").await?;
+    scene.claim_of_database("data", json!([])).await?;
+    let configurators = scene.api(CONFIGURATOR.0, CONFIGURATOR.1).await?;
+    (configurators.delete(&scene.name, &DeleteParams::default())).await?;
+    pass(60).await;
+    scene.owner("web", json!([login("first")])).await?;
+    scene.with_spec(keeping).await?;
+    pass(60).await;
+    assert!(!scene.has(STATEFUL_SET, "db").await?);
+    scene.delete_owner("web").await?;
+    scene.until_gone("web").await?;
+    assert!(scene.has(CLAIM, "data-db-0").await? && scene.has(SECRET, "login").await?);
+    scene.world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_protection_holds_the_cleanup_until_it_is_lifted_with_any_cascade() -> Result<()> {
+    for (params, stays) in [
+        (DeleteParams::background(), false),
+        (DeleteParams::orphan(), true),
+    ] {
+        let scene = Scene::embedded("protected").await?;
+        let mut made = entry("cleaned", "1")["object"].take();
+        made["metadata"]["namespace"] = json!(scene.name);
+        let deletion = json!({"phases": [{"name": "clean", "handler": "root"}]});
+        let cleanup = json!({"clean": {"requests": [{"name": "write", "apply": made}]}});
+        scene
+            .with_spec(json!({"deletion": deletion, "parameters": cleanup}))
+            .await?;
+        let set = |policy| json!({"entries": [claim(None)], "terminationPolicy": policy});
+        scene.owner_of_set("web", set("DoNotTerminate")).await?;
+        scene.until_state("web", "Ready").await?;
+        (scene.api("v1", "ConfigMap").await?.delete("web", &params)).await?;
+        pass(60).await;
+        assert_eq!(scene.config_map("cleaned").await?, None);
+        scene.owner_of_set("web", set("Delete")).await?;
+        scene.until_gone("web").await?;
+        assert!(scene.config_map("cleaned").await?.is_some());
+        assert_eq!(scene.has(CLAIM, "data").await?, stays);
+        scene.world.stop().await?;
+    }
+    Ok(())
+}

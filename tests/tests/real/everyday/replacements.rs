@@ -81,6 +81,10 @@ on_both!(
         let mut renamed = database("2Gi");
         renamed["object"]["spec"]["volumeClaimTemplates"][0]["metadata"]["name"] = json!("logs");
         scene.owner("web", json!([renamed])).await?;
+        scene.until_reason("web", "has another name").await?;
+        let templates = json!([{"metadata": {"name": "data"}, "spec": storage("2Gi")}, {"metadata": {"name": "logs"}, "spec": storage("2Gi")}]);
+        renamed["object"]["spec"]["volumeClaimTemplates"] = templates;
+        scene.owner("web", json!([renamed])).await?;
         scene.until_reason("web", "a new claim template").await?;
         let labels = json!({"tier": "data"});
         let spec = json!({"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}}});

@@ -244,7 +244,7 @@ impl<'a> Scene<'a> {
         self.cluster.kubectl(&format!("label configmaps --namespace default --selector part=first --overwrite ready={version}"), "");
         self.until_members("second", version, sets).await;
         self.until_fields(
-            &format!("{SETS}?fieldSelector=metadata.namespace=default"),
+            &format!("{SETS}?fieldSelector=metadata.namespace=default&labelSelector=!configurator.dev/witness"),
             "/status/state",
             "Ready",
             sets,

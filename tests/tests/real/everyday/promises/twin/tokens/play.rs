@@ -1,6 +1,6 @@
 //! One play of a history of Databases. Each Database has a namespace, so the namespace of a token names its owner.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::Result;
@@ -45,7 +45,8 @@ pub struct Play {
     journal: Journal,
     databases: BTreeMap<String, Database>,
     tokens: BTreeMap<Place, String>,
-    drawn: usize,
+    /// The token that each uid has had. A new token is the first uid of its holder.
+    by_uid: BTreeMap<String, String>,
     /// The name of the field with the volumes.
     field: &'static str,
 }
@@ -58,7 +59,7 @@ impl Play {
             journal,
             databases: BTreeMap::new(),
             tokens: BTreeMap::new(),
-            drawn: 0,
+            by_uid: BTreeMap::new(),
             field: "volumes",
         };
         let nested = configurator("sites", SITE, json!([]));
@@ -169,7 +170,21 @@ impl Play {
             let patch = Patch::Merge(json!({"spec": spec}));
             if_exists(api.patch(NAME, &PatchParams::default(), &patch).await)?;
         }
+        // A nested owner without an entry goes by its own policy, so the user lifts that too.
+        if act == Act::Unprotect && self.databases[namespace].has_pruned_nested {
+            self.unprotect_site(namespace).await?;
+        }
         self.databases.get_mut(namespace).unwrap().note(act);
+        if act == Act::DropEntry && !self.databases[namespace].shape.is_protected {
+            self.unprotect_site(namespace).await?;
+        }
+        Ok(())
+    }
+
+    async fn unprotect_site(&self, namespace: &str) -> Result<()> {
+        let patch = Patch::Merge(json!({"spec": {"isProtected": false}}));
+        let sites = self.hosts.kubernetes.api(SITE, namespace);
+        if_exists(sites.patch("data", &PatchParams::default(), &patch).await)?;
         Ok(())
     }
 
@@ -203,13 +218,15 @@ impl Play {
                 }
                 let mut token = text(&object, "/metadata/annotations/token").to_owned();
                 if token.is_empty() {
-                    self.drawn += 1;
-                    token = self.drawn.to_string();
+                    // An adoption removes the annotations that a restore has written.
+                    token = text(&object, "/metadata/uid").to_owned();
+                    token = self.by_uid.get(&token).cloned().unwrap_or(token);
                     let patch =
                         Patch::Merge(json!({"metadata": {"annotations": {"token": token}}}));
                     let api = self.hosts.kubernetes.api(kind, namespace);
                     if_exists(api.patch(name, &PatchParams::default(), &patch).await)?;
                 }
+                (self.by_uid).insert(text(&object, "/metadata/uid").to_owned(), token.clone());
                 found.insert((kind.1, owner.to_owned(), name.to_owned()), token);
             }
         }
@@ -255,8 +272,11 @@ impl Play {
     /// Checks that the host has not simply kept everything.
     async fn check_deletions(&self) -> Result<()> {
         let existing = self.hosts.kubernetes.list(DATABASE).await?;
+        let sites = self.hosts.kubernetes.list(SITE).await?;
         let existing = existing.iter().filter(|it| it["metadata"]["name"] == NAME);
-        let existing = BTreeSet::from_iter(existing.map(|it| text(it, "/metadata/namespace")));
+        let existing = BTreeMap::from_iter(
+            existing.map(|it| (text(it, "/metadata/namespace"), &it["status"])),
+        );
         for (namespace, database) in &self.databases {
             if database.deletion.is_none() || database.shape.is_protected {
                 continue;
@@ -265,11 +285,19 @@ impl Play {
                 && database.shape.storage != Storage::Template
                 && database.has_entry
                 && !database.keeps_data;
-            let remains = existing.contains(&**namespace)
+            let remains = existing.contains_key(&**namespace)
                 || self.has(CONFIG_MAP, namespace)
                 || lets_go && (self.has(CLAIM, namespace) || self.has(SECRET, namespace));
             self.journal.check(Promise::DeletionCleansUp, !remains, || {
-                format!("{namespace} has left some of {:?}", self.tokens.keys())
+                let (status, tokens) = (existing.get(&**namespace), self.tokens.keys());
+                let site = sites
+                    .iter()
+                    .find(|it| it["metadata"]["namespace"] == **namespace);
+                format!(
+                    "{namespace} has left some of {tokens:?}. Its status is {}, its Site {}",
+                    json!(status),
+                    json!(site)
+                )
             });
         }
         Ok(())
