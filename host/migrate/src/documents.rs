@@ -56,7 +56,7 @@ pub fn upgrade_all(objects: &mut [Value]) -> Result<usize, UpgradeError> {
 /// A Flow without a namespace is valid in both formats. It becomes a ClusterFlow only if an old Configurator in the list uses it.
 ///
 /// # Errors
-/// Fails as [`upgrade_all`] does, or if the Configurator of an old Command is missing.
+/// Fails if a document cannot be converted, or if the Configurator of an old Command is missing.
 pub fn upgrade_manifests(objects: &mut [Value]) -> Result<Vec<usize>, UpgradeError> {
     let configurators = objects.iter().filter(|object| is_old_configurator(object));
     let used = BTreeSet::from_iter(configurators.flat_map(|old| shared_flows(old, objects)));
