@@ -10,7 +10,7 @@ use std::fmt;
 
 use serde_json::{Value, json};
 
-use crate::capability::Capabilities;
+use crate::capability::{Capabilities, host_of, is_service_in};
 use crate::ceiling::{self, Ceiling};
 use crate::document::Document;
 use crate::endpoint::EndpointCall;
@@ -308,6 +308,22 @@ impl AuthorizedOperation {
                 host: endpoint.server_name(),
             },
             None => Server::of(&self.operation),
+        }
+    }
+
+    /// Returns whether the target of the operation goes with this namespace. So do its Services, and its keys and secrets.
+    #[must_use]
+    pub fn is_inside(&self, namespace: &str) -> bool {
+        match &self.operation {
+            Operation::Kubernetes(request) => request.namespace == namespace,
+            Operation::Exec(request) => request.pod.namespace == namespace,
+            Operation::Http(request) => {
+                let url = self.endpoint().map_or(&request.url, |call| &call.url);
+                host_of(url)
+                    .is_some_and(|host| is_service_in(&host, namespace, url.starts_with("http:")))
+            }
+            Operation::Config(_) | Operation::Secret(_) => true,
+            Operation::Extension(_) => false,
         }
     }
 

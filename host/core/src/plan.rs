@@ -79,6 +79,12 @@ impl PlannedStep {
     pub fn is_effect(&self) -> bool {
         matches!(self.action, PlannedAction::Send(_)) && self.request.operation.is_mutating()
     }
+
+    /// Returns whether this step may change something that outlives a namespace.
+    #[must_use]
+    pub fn has_effect_beyond(&self, namespace: &str) -> bool {
+        matches!(&self.action, PlannedAction::Send(sent) if self.is_effect() && !sent.is_inside(namespace))
+    }
 }
 
 impl Plan {

@@ -211,7 +211,7 @@ impl Driver {
                 }
             }
         }
-        if self.is_cleanup() && matches!(step, Step::Call(_)) {
+        if self.run.is_cleanup() && matches!(step, Step::Call(_)) {
             match Box::pin(self.check_deletion()).await {
                 Ok(other) => step = other.unwrap_or(step),
                 Err(fault) => {
@@ -487,7 +487,7 @@ impl Performer for Driver {
     }
 
     fn before_step(&mut self, step: &Step) {
-        if self.is_cleanup()
+        if self.run.is_cleanup()
             && matches!(step, Step::DeleteMembers | Step::Finish(Finish::Succeeded))
         {
             self.set_cleanup_state(|state| match state {

@@ -7,7 +7,7 @@ use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::plan::{Failure, Plan};
 use configurator_core::run::inquiry::{Answer, Silence};
 use configurator_core::run::{
-    Call, Chain, Finish, Pause, Run, RunMember, SetOutcome, SetRequest, Step, host_failure,
+    Call, Finish, Pause, Run, RunMember, SetOutcome, SetRequest, Step, host_failure,
 };
 use configurator_core::time::Timestamp;
 
@@ -21,11 +21,7 @@ const INQUIRY_PAUSE: Duration = Duration::from_secs(5);
 pub(crate) async fn run_steps<P: Performer>(performer: &mut P, mut step: Step) -> P::End {
     // A cleanup that its set holds may report a status, but sends no write.
     let mut held_until = None;
-    if matches!(step, Step::Call(_))
-        && performer.run().chain() == Chain::Deletion
-        && performer.run().configurator().deletion.is_handled()
-        && performer.set_run().is_some()
-    {
+    if matches!(step, Step::Call(_)) && performer.run().is_cleanup() && performer.set_run().is_some() {
         match Box::pin(delete_members(performer, Moment::BeforeCleanup)).await {
             ControlFlow::Continue(SetOutcome::Ready(_)) => {}
             ControlFlow::Continue(SetOutcome::Waiting { wake_at }) => held_until = Some(wake_at),
@@ -36,10 +32,7 @@ pub(crate) async fn run_steps<P: Performer>(performer: &mut P, mut step: Step) -
     loop {
         step = checked(performer, step).await;
         if let (Step::Execute(plan), Some(wake_at)) = (&step, held_until)
-            && plan
-                .steps
-                .iter()
-                .any(configurator_core::plan::PlannedStep::is_effect)
+            && performer.set_run().is_some_and(|set| set.holds(plan))
         {
             let now = performer.now();
             step = performer.run().hold_phase(wake_at.map(|at| at.since(now)));

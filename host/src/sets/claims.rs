@@ -19,20 +19,11 @@ use super::actions::{ActionOutcome, MemberActions};
 use super::farewell::Farewell;
 use super::faults::invalid;
 use super::kinds::ServedKind;
-use super::release::Release;
+use super::release::{Release, without_reference};
 use super::requests::MemberRequests;
 use super::snapshot::generation;
 
 type Member<'a> = (&'a MemberKey, &'a ServedKind);
-
-fn claim(workload: &MemberKey, name: &str) -> MemberKey {
-    MemberKey::Kubernetes {
-        group: String::new(),
-        kind: "PersistentVolumeClaim".to_owned(),
-        namespace: workload.namespace().to_owned(),
-        name: name.to_owned(),
-    }
-}
 
 impl MemberActions<'_> {
     /// Returns the outcome that takes the place of the deletion, or `None` if the host may now delete the StatefulSet.
@@ -60,14 +51,11 @@ impl MemberActions<'_> {
             Err(fault) if !fault.kind.is_outage() => fault,
             settled => return settled,
         };
-        if !stay || claim_prefixes(&live).is_empty() {
-            return Ok(None);
-        }
+        // The record of a StatefulSet stands for whichever claims it has had.
+        self.record_left(key).await?;
         // Under a policy that has always been `Retain`, no claim has a reference.
-        if !takes_claims_along(&live) && generation(&live) == Some(1) {
-            for prefix in claim_prefixes(&live) {
-                self.record_left(&claim(key, &format!("{prefix}0"))).await?;
-            }
+        let has_no_ties = !takes_claims_along(&live) && generation(&live) == Some(1);
+        if !stay || has_no_ties || claim_prefixes(&live).is_empty() {
             return Ok(None);
         }
         let reason = format!(
@@ -106,7 +94,7 @@ impl MemberActions<'_> {
                 if !self.is_preview {
                     self.untie(found, uid).await?;
                 }
-                let claim = claim(key, text(found, "/metadata/name"));
+                let claim = MemberKey::claim(key.namespace(), text(found, "/metadata/name"));
                 self.record_left(&claim).await?;
                 left.push(claim);
             }
@@ -138,6 +126,19 @@ impl MemberActions<'_> {
             .get_metadata_opt(claim.name())
             .await;
         matches!(found, Ok(Some(found)) if found.metadata.deletion_timestamp.is_some())
+    }
+
+    /// Returns whether a claim has a name that a StatefulSet with this name could have given it. In doubt, one has.
+    pub(super) async fn may_have_claims(self, workload: &MemberKey) -> Result<bool, Fault> {
+        let api = self.claims_in(workload.namespace());
+        let listed = crate::watching::metadata::list(&api, "the claims", |claim| {
+            let name = claim.name.as_deref().unwrap_or_default();
+            claim.deletion_timestamp.is_none() && is_claim_name(name, workload.name())
+        });
+        match listed.await {
+            Err(fault) if fault.kind.is_outage() => Err(fault),
+            listed => Ok(!listed.is_ok_and(|claims| claims.is_empty())),
+        }
     }
 
     /// Returns the metadata of the claims that a StatefulSet has, or has had. Either their labels or their template may have changed.
@@ -192,14 +193,12 @@ impl MemberActions<'_> {
 
     /// Removes a claim's reference to the StatefulSet. The claim also gets the note that `configurator sets kept` lists.
     async fn untie(self, claim: &Value, workload: &str) -> Result<(), Fault> {
-        let (mut untied, mut patch) = (claim.clone(), json!({"metadata": {}}));
-        let is_tied = owner_ties::remove_reference(&mut untied, workload);
-        if is_tied {
-            let (version, others) = (
-                claim.pointer("/metadata/resourceVersion"),
-                untied.pointer("/metadata/ownerReferences"),
-            );
-            patch = json!({"metadata": {"resourceVersion": version, "ownerReferences": others}});
+        let untying = without_reference(claim, workload);
+        let (is_tied, mut patch) = (untying.is_some(), json!({"metadata": {}}));
+        if let Some(mut metadata) = untying {
+            let version = json!({"resourceVersion": claim.pointer("/metadata/resourceVersion")});
+            json_patch::merge(&mut metadata, &version);
+            patch = json!({"metadata": metadata});
         }
         let own = text(claim, "/metadata/uid");
         if let Some(note) = self.note_of(Release::WithData, own).await? {

@@ -62,6 +62,7 @@ impl MemberActions<'_> {
             };
             let nested = prefix_of(key.group_kind(), key.namespace(), key.name());
             if self.may_exist(&key).await?
+                || Holding::of(&key) == Holding::Claims && self.may_have_claims(&key).await?
                 || depth == 0
                 || Box::pin(self.search_left(nested, depth - 1))
                     .await?

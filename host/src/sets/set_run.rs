@@ -2,6 +2,7 @@
 
 mod deletion;
 mod last_word;
+mod protection;
 mod reconcile;
 
 use configurator_core::fault::Fault;

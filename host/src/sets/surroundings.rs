@@ -128,6 +128,12 @@ impl Surroundings {
     pub(super) fn is_terminating(&self, namespace: &str) -> bool {
         self.namespaces.terminating().borrow().contains(namespace)
     }
+
+    /// Returns the uid of a namespace that is being deleted.
+    pub(super) fn terminating_uid(&self, namespace: &str) -> Option<String> {
+        let uid = || Some(self.namespaces.known()?.get(namespace)?.uid.clone());
+        (self.is_terminating(namespace)).then(|| uid().unwrap_or_default())
+    }
 }
 
 /// Returns whether an object matches a field selector.

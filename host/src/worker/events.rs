@@ -355,6 +355,11 @@ impl Worker {
                 if let (Some(sets), Some(watches)) =
                     (&self.parts.context.sets, &mut self.watches.members)
                 {
+                    // An owner outside the watch is never observed, but its deletion needs the events of its members.
+                    let origins = &self.parts.context.origins;
+                    for earlier in origins.collect(|_, it| it.origin.configurator.clone()) {
+                        watches.include(earlier);
+                    }
                     watches.watch(sets.watched());
                 }
             }

@@ -5,9 +5,12 @@ use std::collections::HashMap;
 use anyhow::Context as _;
 use configurator_cluster::objects;
 use configurator_core::desired::released;
-use configurator_core::graph::data::is_claim_name;
+use configurator_core::graph::data::{claim_prefixes, is_claim_name};
+use configurator_core::request::ObjectRef;
 use configurator_resource::key_of;
-use kube::api::{ApiResource, GroupVersionKind, ListParams};
+use configurator_resource::object_set::MemberSpec;
+use k8s_openapi::api::apps::v1::StatefulSet;
+use kube::api::{Api, ApiResource, GroupVersionKind, ListParams};
 use kube::{Client, ResourceExt as _};
 use serde_json::json;
 
@@ -53,22 +56,22 @@ pub(super) async fn list(client: &Client, namespace: &str) -> anyhow::Result<Lis
                 page => page.with_context(|| format!("cannot list {}", resource.plural))?,
             };
             next = objects::next_page(params, &page.metadata);
-            rows.extend(page.iter().filter_map(|object| {
-                let noted = released::owner_in(object.annotations().get(released::ANNOTATION)?)?;
-                let owner = owners.get(noted).map_or(noted, String::as_str);
-                let key = key_of(object);
-                // A StatefulSet that returns uses its claims again.
-                let is_used = workloads.iter().any(|it| it.namespace == key.namespace && is_claim_name(&key.name, &it.name));
-                if is_used && kind == "PersistentVolumeClaim" {
-                    return None;
+            for object in &page {
+                let note = object.annotations().get(released::ANNOTATION);
+                let Some(noted) = note.and_then(|note| released::owner_in(note)) else {
+                    continue;
+                };
+                let (owner, key) = (owners.get(noted).map_or(noted, String::as_str), key_of(object));
+                if kind == "PersistentVolumeClaim" && is_used(client, &key, &workloads).await {
+                    continue;
                 }
                 let name = key.to_string();
-                Some(Row {
+                rows.push(Row {
                     item: json!({"kind": kind, "namespace": object.namespace(), "name": object.name_any(), "owner": owner}),
                     cells: [name.clone(), kind.to_owned(), owner.to_owned()],
                     name,
-                })
-            }));
+                });
+            }
         }
     }
     Ok(Listing {
@@ -76,4 +79,19 @@ pub(super) async fn list(client: &Client, namespace: &str) -> anyhow::Result<Lis
         wide_columns: 0,
         rows,
     })
+}
+
+/// Returns whether a StatefulSet has returned, and has a template for this claim. In doubt, none has.
+async fn is_used(client: &Client, claim: &ObjectRef, workloads: &[&MemberSpec]) -> bool {
+    let api = Api::<StatefulSet>::namespaced(client.clone(), &claim.namespace);
+    for workload in workloads {
+        if workload.namespace == claim.namespace
+            && is_claim_name(&claim.name, &workload.name)
+            && let Ok(live) = api.get(&workload.name).await
+            && (claim_prefixes(&json!(live)).iter()).any(|it| claim.name.starts_with(it))
+        {
+            return true;
+        }
+    }
+    false
 }

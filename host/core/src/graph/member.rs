@@ -39,6 +39,17 @@ pub enum MemberKey {
 }
 
 impl MemberKey {
+    /// Returns the key of a PersistentVolumeClaim.
+    #[must_use]
+    pub fn claim(namespace: &str, name: &str) -> Self {
+        Self::Kubernetes {
+            group: String::new(),
+            kind: "PersistentVolumeClaim".to_owned(),
+            namespace: namespace.to_owned(),
+            name: name.to_owned(),
+        }
+    }
+
     /// Returns the namespace of the member's store partition, or `None` for a Kubernetes object.
     #[must_use]
     pub fn partition(&self) -> Option<&str> {

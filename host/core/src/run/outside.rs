@@ -295,6 +295,12 @@ impl Run {
         self.skip_phases()
     }
 
+    /// Returns whether this is a cleanup.
+    #[must_use]
+    pub fn is_cleanup(&self) -> bool {
+        self.chain() == Chain::Deletion && self.configurator.deletion.is_handled()
+    }
+
     /// Drops the output of a cleanup whose requests must wait for its set. The phase starts again when the run resumes.
     pub fn hold_phase(&mut self, after: Option<std::time::Duration>) -> Step {
         self.abort_rounds();

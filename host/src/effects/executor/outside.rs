@@ -3,11 +3,9 @@
 use std::time::Duration;
 
 use configurator_core::authorization::AuthorizedOperation;
-use configurator_core::capability::{host_of, is_service_in};
 use configurator_core::effect::{self, Repetition};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::plan::PlannedStep;
-use configurator_core::request::Operation;
 use configurator_core::result::SinkResponse;
 use configurator_core::run::{Chain, Run, RunMember};
 use configurator_sinks::Scope;
@@ -185,11 +183,7 @@ impl Executor {
         fault: &Fault,
         sending: SendContext<'_>,
     ) {
-        let (Some(endpoints), Some(member), Operation::Http(request)) = (
-            &self.endpoints,
-            owner(step, sending.run),
-            operation.operation(),
-        ) else {
+        let (Some(endpoints), Some(member)) = (&self.endpoints, owner(step, sending.run)) else {
             return;
         };
         let configurator = sending.run.configurator();
@@ -200,13 +194,8 @@ impl Executor {
         let Ok(Some(uid)) = endpoints.ending_namespace(namespace).await else {
             return;
         };
-        let (url, kind) = (
-            operation.endpoint().map_or(&request.url, |call| &call.url),
-            &configurator.watch.kind,
-        );
-        let is_inside = host_of(url)
-            .is_some_and(|host| is_service_in(&host, namespace, url.starts_with("http:")));
-        let (reason, message) = match is_inside {
+        let kind = &configurator.watch.kind;
+        let (reason, message) = match operation.is_inside(namespace) {
             true => {
                 sending
                     .findings

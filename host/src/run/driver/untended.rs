@@ -4,7 +4,7 @@
 
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::lifecycle::CleanupState;
-use configurator_core::run::{Chain, Finish, RunMember, Step, host_failure};
+use configurator_core::run::{Finish, RunMember, Step, host_failure};
 use serde_json::json;
 
 use super::Driver;
@@ -13,11 +13,6 @@ use crate::run::preconditions::follows_edit;
 use crate::watching::watched::LazyObject;
 
 impl Driver {
-    /// Returns whether this is a cleanup.
-    pub(super) fn is_cleanup(&self) -> bool {
-        self.run.chain() == Chain::Deletion && self.run.configurator().deletion.is_handled()
-    }
-
     pub(super) fn set_cleanup_state(&self, state: impl Fn(CleanupState) -> CleanupState) {
         for member in self.run.members() {
             (self.context.objects)

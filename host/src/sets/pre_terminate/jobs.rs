@@ -91,12 +91,8 @@ impl Job {
     /// Returns the claims that the Job mounts.
     fn claims(&self) -> Vec<MemberKey> {
         let volumes = items(&self.body, "/spec/template/spec/volumes").iter();
-        Vec::from_iter(volumes.map(|volume| MemberKey::Kubernetes {
-            group: String::new(),
-            kind: "PersistentVolumeClaim".to_owned(),
-            namespace: self.key.namespace().to_owned(),
-            name: text(volume, "/persistentVolumeClaim/claimName").to_owned(),
-        }))
+        let names = volumes.map(|volume| text(volume, "/persistentVolumeClaim/claimName"));
+        Vec::from_iter(names.map(|name| MemberKey::claim(self.key.namespace(), name)))
     }
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use configurator_cluster::objects::text;
 use configurator_core::desired::marks;
-use configurator_core::fault::{Fault, FaultKind, Reaction};
+use configurator_core::fault::{Fault, Reaction};
 use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::request::ObjectRef;
@@ -33,7 +33,6 @@ use crate::sets::registry::{Inbox, TakenSet};
 use crate::sets::states::State;
 use crate::sets::status;
 use crate::sets::turn::Attempt;
-use crate::telemetry::events::HostEvent;
 use crate::telemetry::metrics::MemberCounts;
 
 /// The interval at which the host retries the cleanup after an owner that is gone.
@@ -71,24 +70,14 @@ impl SetRun<'_> {
         };
         match self.try_delete_members(owner, moment, reply).await {
             Ok(deleting) => deleting,
-            // A namespace that is being deleted may have taken the Roles.
             Err(fault)
                 if moment == Moment::BeforeCleanup
-                    && fault.kind == FaultKind::ResourcePermission
-                    && !self.was_protected(owner) =>
+                    && Box::pin(self.may_clean_up_despite(&fault, owner)).await =>
             {
                 SetOutcome::Ready(Vec::new()).into()
             }
             Err(fault) => self.outcome(Err(fault)).into(),
         }
-    }
-
-    /// Returns whether the last policy that this host knows is `DoNotTerminate`.
-    fn was_protected(&self, owner: &RunMember) -> bool {
-        let policy = self.context.sets.last_policy(&owner.uid);
-        policy.is_some_and(|policy| {
-            policy_of(&policy, &owner.object.to_value()) == TerminationPolicy::DoNotTerminate
-        })
     }
 
     async fn try_delete_members(
@@ -202,13 +191,15 @@ impl SetRun<'_> {
             return Ok(Deleting::Asks(Box::new(question)));
         }
         let policy = policy_of(&set.stored.termination_policy, &object);
-        if is_early
-            && (policy != TerminationPolicy::DoNotTerminate
-                || set.members.inventory().next().is_none()
-                || is_namespace)
-        {
+        let is_protected = policy == TerminationPolicy::DoNotTerminate && !is_namespace;
+        if is_early && (!is_protected || set.members.inventory().next().is_none()) {
             self.put(set, &inbox, AttemptEnd::Waiting(None));
-            return Ok(SetOutcome::Ready(Vec::new()).into());
+            // No member shows a set that its namespace ends.
+            let wake_at = Some(self.context.clock.now().after(CLEANUP_INTERVAL));
+            return Ok(Deleting::Ended(match is_protected {
+                true => SetOutcome::Waiting { wake_at },
+                false => SetOutcome::Ready(Vec::new()),
+            }));
         }
         let Some(stand_in) = stand_in else {
             let outcome = self
@@ -417,12 +408,7 @@ impl SetRun<'_> {
             && !set.members.is_empty()
             && !self.context.run.configurator().has_namespace_sets()
         {
-            self.events.emit(HostEvent::warning(
-                self.events.subject(member),
-                "SetKept",
-                "the object is being deleted, but its termination policy is DoNotTerminate. The object and its members remain. \
-                 To delete them, change the policy".to_owned(),
-            ));
+            self.report_protection(member);
         }
         if let AttemptEnd::Complete = outcome {
             // Some requests wait until the members are gone.

@@ -253,18 +253,19 @@ impl LiveSet {
             let digest = self.seen.get(*key).and_then(|seen| seen.digest.as_deref());
             self.last_entry(key, digest) != LastEntry::Written
         });
-        for nonce in Vec::from_iter(unwritten.map(|(_, member)| member.nonce.clone())) {
-            (self.stored.receipts).update(&nonce, |receipt| {
-                receipt.expects.get_or_insert_default().is_pending = true;
-            });
-        }
+        self.doubt(Vec::from_iter(unwritten.map(|(_, it)| it.nonce.clone())));
     }
 
     /// Notes that the owner has changed, and that no handler has said what this means for the members.
     fn doubt_entries(&mut self) {
         self.desired = None;
-        for (_, member) in self.members.inventory() {
-            (self.stored.receipts).update(&member.nonce, |receipt| {
+        let all = self.members.inventory();
+        self.doubt(Vec::from_iter(all.map(|(_, it)| it.nonce.clone())));
+    }
+
+    fn doubt(&mut self, nonces: Vec<String>) {
+        for nonce in nonces {
+            (self.stored.receipts).update(&nonce, |receipt| {
                 receipt.expects.get_or_insert_default().is_pending = true;
             });
         }

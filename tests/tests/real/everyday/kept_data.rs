@@ -1,7 +1,10 @@
 //! In doubt, data stays: a prune keeps volumes, a key stays with its data, and silence replaces no member.
 
 use anyhow::Result;
-use kube::api::DeleteParams;
+use http::{Request, Response};
+use k8s_openapi::api::core::v1::{ConfigMap, Event, Namespace};
+use kube::api::{Api, DeleteParams};
+use kube::client::Body;
 use serde_json::{Value, json};
 
 use super::last_words::{CLAIM, SECRET, backup, claim};
@@ -325,30 +328,124 @@ async fn a_stateful_set_that_loses_its_entry_during_an_uninstall_leaves_the_key(
     scene.world.stop().await
 }
 
-#[tokio::test(start_paused = true)]
-async fn a_protection_holds_the_cleanup_until_it_is_lifted_with_any_cascade() -> Result<()> {
-    for (params, stays) in [
-        (DeleteParams::background(), false),
-        (DeleteParams::orphan(), true),
-    ] {
-        let scene = Scene::embedded("protected").await?;
+impl Scene {
+    /// Restarts the host behind a server that refuses to read the paths with this end.
+    async fn refusing(mut self, end: &'static str) -> Result<Self> {
+        let client = self.world.client.clone();
+        let service = tower::service_fn(move |request: Request<Body>| {
+            let client = client.clone();
+            async move {
+                match request.method() == "GET" && request.uri().path().ends_with(end) {
+                    true => Ok(Response::builder().status(403).body(Body::empty()).unwrap()),
+                    false => client.send(request).await,
+                }
+            }
+        });
+        self.servers.cluster = kube::Client::new(service, "default").into();
+        self.restart().await
+    }
+
+    /// Gives the Configurator a cleanup that writes the ConfigMap `cleaned` in this namespace.
+    async fn with_cleanup(&self, namespace: &str) -> Result<()> {
         let mut made = entry("cleaned", "1")["object"].take();
-        made["metadata"]["namespace"] = json!(scene.name);
+        made["metadata"]["namespace"] = json!(namespace);
         let deletion = json!({"phases": [{"name": "clean", "handler": "root"}]});
         let cleanup = json!({"clean": {"requests": [{"name": "write", "apply": made}]}});
-        scene
-            .with_spec(json!({"deletion": deletion, "parameters": cleanup}))
-            .await?;
-        let set = |policy| json!({"entries": [claim(None)], "terminationPolicy": policy});
+        let spec = json!({"deletion": deletion, "parameters": cleanup});
+        self.with_spec(spec).await
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_protection_holds_the_cleanup_until_it_is_lifted_with_any_cascade() -> Result<()> {
+    for (entries, params, stays) in [
+        (json!([claim(None)]), DeleteParams::background(), false),
+        (json!([claim(None)]), DeleteParams::orphan(), true),
+        (json!([]), DeleteParams::background(), false),
+    ] {
+        let scene = Scene::embedded("protected").await?;
+        scene.with_cleanup(&scene.name).await?;
+        let set = |policy| json!({"entries": entries, "terminationPolicy": policy});
         scene.owner_of_set("web", set("DoNotTerminate")).await?;
         scene.until_state("web", "Ready").await?;
         (scene.api("v1", "ConfigMap").await?.delete("web", &params)).await?;
         pass(60).await;
-        assert_eq!(scene.config_map("cleaned").await?, None);
+        assert_eq!(scene.config_map("cleaned").await?, None, "{entries}");
+        scene.events("SetKept").await?;
         scene.owner_of_set("web", set("Delete")).await?;
         scene.until_gone("web").await?;
         assert!(scene.config_map("cleaned").await?.is_some());
         assert_eq!(scene.has(CLAIM, "data").await?, stays);
+        scene.world.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_protection_that_the_host_may_not_read_holds_the_cleanup() -> Result<()> {
+    let scene = Scene::embedded("unreadable").await?;
+    scene.with_cleanup(&scene.name).await?;
+    let set = json!({"entries": [claim(None)], "terminationPolicy": "DoNotTerminate"});
+    scene.owner_of_set("web", set).await?;
+    scene.until_state("web", "Ready").await?;
+    let scene = scene.refusing("-witness").await?;
+    scene.delete_owner("web").await?;
+    pass(120).await;
+    let scene = scene.refusing("/configmaps/web").await?;
+    pass(120).await;
+    assert_eq!(scene.config_map("cleaned").await?, None);
+    scene.world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_protection_holds_up_a_namespace_only_for_a_cleanup_that_reaches_beyond_it() -> Result<()>
+{
+    for is_beyond in [true, false] {
+        let scene = Scene::embedded("ending").await?;
+        let target = if is_beyond { "default" } else { &scene.name };
+        scene.with_cleanup(target).await?;
+        let set = json!({"entries": [claim(None)], "terminationPolicy": "DoNotTerminate"});
+        scene.owner_of_set("web", set).await?;
+        scene.until_state("web", "Ready").await?;
+        let client = &scene.world.client;
+        let namespaces = Api::<Namespace>::all(client.clone());
+        (namespaces.delete(&scene.name, &DeleteParams::default())).await?;
+        pass(300).await;
+        let maps = Api::<ConfigMap>::namespaced(client.clone(), "default");
+        assert_eq!(maps.get_opt("cleaned").await?, None);
+        assert_eq!(namespaces.get_opt(&scene.name).await?.is_some(), is_beyond);
+        let events = Api::<Event>::namespaced(client.clone(), "default");
+        let events = json!(events.list(&Default::default()).await?.items).to_string();
+        assert_eq!(events.contains("DoNotTerminate"), is_beyond, "{events}");
+        scene.world.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_key_stays_with_claims_that_the_host_has_never_seen() -> Result<()> {
+    for may_list in [false, true] {
+        let mut scene = Scene::embedded("unseen-claims").await?;
+        let mut workload = database("1Gi");
+        workload["object"]["spec"]["volumeClaimTemplates"].take();
+        if may_list {
+            workload["onDelete"] = json!("retain");
+        } else {
+            scene = scene.refusing("/persistentvolumeclaims").await?;
+        }
+        scene.owner("web", json!([workload, login("1")])).await?;
+        scene.until_state("web", "Ready").await?;
+        scene.claim_of_database("earlier", json!([])).await?;
+        scene.owner("web", json!([login("1")])).await?;
+        pass(60).await;
+        if may_list {
+            let workloads = scene.api(STATEFUL_SET.0, STATEFUL_SET.1).await?;
+            workloads.delete("db", &DeleteParams::background()).await?;
+        }
+        scene.delete_owner("web").await?;
+        scene.until_gone("web").await?;
+        assert!(!scene.has(STATEFUL_SET, "db").await?);
+        assert!(scene.has(SECRET, "login").await?, "{may_list}");
         scene.world.stop().await?;
     }
     Ok(())
