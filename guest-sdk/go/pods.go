@@ -15,12 +15,14 @@ type Exec struct {
 	Stdin []byte
 	// NoCheck accepts every exit code. By default, a code other than 0 fails the request.
 	NoCheck bool
-	// LimitBytes is the most bytes to keep of each output stream. Zero selects the host's default.
+	// LimitBytes is the most bytes to keep of each output stream. With zero, a standard output above 1 MiB fails the request.
 	LimitBytes int
 	// Binary keeps the exact bytes of the standard output.
 	Binary bool
-	// Repeatable lets the host run the command again if its outcome is unknown. Set it for a command that only reads.
+	// Repeatable lets the host run the command again if its outcome is unknown.
 	Repeatable bool
+	// OnlyReads marks a command that changes nothing, which is repeatable too.
+	OnlyReads bool
 }
 
 // ExecOutput is the result of a command.
@@ -39,6 +41,9 @@ func (e Exec) Operation() Operation {
 	setOption(body, "limitBytes", e.LimitBytes)
 	setOption(body, "binary", e.Binary)
 	setOption(body, "repeatable", e.Repeatable)
+	if e.OnlyReads {
+		body["writes"] = false
+	}
 	if e.NoCheck {
 		body["check"] = false
 	}

@@ -228,15 +228,15 @@ func (r *RequestResult) Found() (JSON, error) {
 	return r.QueryObjects[0], nil
 }
 
-// Response returns the HTTP response, regardless of its status. It returns an error if the request failed or was not an HTTP request.
+// Response returns the HTTP response, also that of a refused write whose error you catch. Without one, it returns an error.
 func (r *RequestResult) Response() (*HTTPResponse, error) {
+	if r != nil && r.HTTPResponse != nil {
+		return r.HTTPResponse, nil
+	}
 	if err := r.Succeeded(); err != nil {
 		return nil, err
 	}
-	if r.HTTPResponse == nil {
-		return nil, Fatal(fmt.Sprintf("the result `%s` is not the result of an HTTP request", r.RequestName))
-	}
-	return r.HTTPResponse, nil
+	return nil, Fatal(fmt.Sprintf("the result `%s` is not the result of an HTTP request", r.RequestName))
 }
 
 // Header returns the value of the header with this name in any case, or an empty string if it is missing.

@@ -264,6 +264,7 @@ pub fn check(
         uid: resource.metadata.uid.clone().unwrap_or_default(),
         generation: resource.metadata.generation.unwrap_or_default(),
         suspend: spec.suspend,
+        lacks_store: false,
         record: spec.record,
         watch,
         batch,
@@ -299,12 +300,6 @@ pub fn check(
         status_conditions: spec.status_conditions,
         secure_random: spec.secure_random.map(Into::into),
     };
-    if spec.machine.is_some()
-        && spec.secure_random == Some(configurator_resource::SecureRandomSpec::Fresh)
-    {
-        let message = "cannot be Fresh in a machine, whose entries keep their numbers; draw new values in a phase that the machine enters again";
-        return Err(invalid_field("spec.secureRandom", message));
-    }
     modules::check_uses(spec, &configurator)?;
     webhooks::check(spec, &configurator)?;
     Ok(configurator)

@@ -170,6 +170,8 @@ impl HostContext {
 pub(crate) struct Volatile {
     /// The keys of handlers.
     pub(crate) keys: bool,
+    /// True if handlers may write keys even so.
+    pub(crate) allows_keys: bool,
     /// The host's own records.
     pub(crate) records: bool,
     /// The secrets of handlers, and the state key.

@@ -24,6 +24,7 @@ pub(crate) mod related;
 mod releases;
 mod remains;
 mod report;
+mod resends;
 mod round_robin;
 mod runs;
 mod schedule;
@@ -50,12 +51,12 @@ use self::cleaning::Cleaning;
 use self::commands::Commands;
 use self::events::{Signals, Watches, WorkerEvent};
 use self::failures::Failures;
-pub use self::handle::Resend;
 pub use self::handle::WorkerHandle;
 use self::handle::{ModuleChange, RolloutMessage};
 use self::listing::Listing;
 use self::machines::Machines;
 use self::report::Reporting;
+pub use self::resends::Resend;
 use self::runs::Runs;
 use crate::effects::declarative::DeclarativeRequests;
 use crate::effects::parking::Availability;
@@ -337,16 +338,6 @@ impl Worker {
         let parked = self.parked();
         self.failures
             .retain_refusals(|sink| parked.contains_key(sink) || !before.contains_key(sink));
-        self.execute(actions);
-    }
-
-    /// Runs an object of this host, and lets that run repeat one write.
-    fn on_resend(&mut self, resend: &Resend) {
-        let key = ObjectRef::parse(&resend.object);
-        for uid in self.queue.uids_of(&key) {
-            self.parts.context.effects.note_resend(uid, &resend.request);
-        }
-        let actions = self.queue.retry_object(&key, self.now());
         self.execute(actions);
     }
 

@@ -114,6 +114,7 @@ impl<'a> Cloud<'a> {
     }
 
     /// Returns an authenticated POST request with an idempotency key, so that the cloud executes it only once even if it arrives twice.
+    /// The next entry reads a refusal.
     ///
     /// # Errors
     /// Fails fatally if serializing the body as JSON fails.
@@ -127,8 +128,9 @@ impl<'a> Cloud<'a> {
         let post = Http::post(self.url(path))
             .header("content-type", "application/json")
             .header("idempotency-key", idempotency_key)
+            .repeatable()
             .body(serde_json::to_vec(body)?);
-        Ok(self.authenticated(name, post))
+        Ok(self.authenticated(name, post).catch_error())
     }
 
     /// Sends queries. Returns their responses in a later entry, once all of them have arrived.

@@ -132,7 +132,8 @@ pub fn handle(input: &Input) -> Result<Output, HandlerError> {
             reconcile.push(
                 reconcile
                     .new_pod(&metadata.name, &spec.template)
-                    .group_by(CREATIONS),
+                    .group_by(CREATIONS)
+                    .catch_error(),
             );
         }
         // If a client has just deleted the owner, a reconcile of its stale copy would recreate the removed Pods.

@@ -25,10 +25,7 @@ fn reconcile(account: Account, cluster: &Cluster) -> Result<Output, HandlerError
 }
 
 fn cleanup(account: Account, cluster: &Cluster) -> Result<Output, HandlerError> {
-    let deleted = cluster.send("delete", Http::new("DELETE", account.url()))?;
-    if deleted.response()?.status != 404 {
-        deleted.response()?.error_for_status()?;
-    }
+    cluster.send("delete", Http::new("DELETE", account.url()))?;
     Ok(Output::new().request(Request::new("password", account.password().delete())))
 }
 

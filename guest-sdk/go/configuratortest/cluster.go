@@ -85,15 +85,6 @@ func (f *FakeCluster) answer(request configurator.Request) (configurator.Request
 	withholds := f.WriteOnly && strings.HasPrefix(name, "send#")
 	var found []any
 	switch operation := request.Operation.(type) {
-	case configurator.HTTPOperation:
-		key := operation.Method + " " + operation.URL
-		response, exists := f.Responses[key]
-		if !exists {
-			return configurator.RequestResult{}, configurator.Fatal("the fake cluster has no response to `" + key + "`")
-		}
-		result := Responded(name, response.Status, response.Body)
-		result.HTTPResponse.Headers = f.Headers[key]
-		return result, nil
 	case configurator.KubernetesOperation:
 		sink, found = configurator.SinkKubernetes, f.objects(operation)
 		if withholds {

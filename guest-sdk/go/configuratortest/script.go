@@ -36,7 +36,7 @@ type FakeReview struct {
 	Spec, Status map[string]any
 }
 
-// script answers commands, logs, reviews and discovery. It returns nil for other requests.
+// script answers HTTP requests, commands, logs, reviews and discovery. It returns nil for other requests.
 func (f *FakeCluster) script(request configurator.Request) (*configurator.RequestResult, error) {
 	switch call := request.Operation.(type) {
 	case configurator.ExtensionOperation:
@@ -47,6 +47,8 @@ func (f *FakeCluster) script(request configurator.Request) (*configurator.Reques
 			}
 			return result, err
 		}
+	case configurator.HTTPOperation:
+		return f.http(request, call)
 	case configurator.KubernetesOperation:
 		isReview := call.Group == "authentication.k8s.io" || call.Group == "authorization.k8s.io"
 		switch {
@@ -59,6 +61,32 @@ func (f *FakeCluster) script(request configurator.Request) (*configurator.Reques
 		}
 	}
 	return nil, nil
+}
+
+// http fails a write by the status of its response, as the host does.
+func (f *FakeCluster) http(request configurator.Request, call configurator.HTTPOperation) (*configurator.RequestResult, error) {
+	key := call.Method + " " + call.URL
+	response, exists := f.Responses[key]
+	if !exists {
+		return nil, configurator.Fatal("the fake cluster has no response to `" + key + "`")
+	}
+	result, status := Responded(request.Name, response.Status, response.Body), int(response.Status)
+	result.HTTPResponse.Headers = f.Headers[key]
+	has := func(mark string) bool { return slices.Contains(call.Headers, [2]string{"configurator-repeatable", mark}) }
+	onlyReads := !has("false") && (has("read") || slices.Contains([]string{"GET", "HEAD", "OPTIONS", "TRACE"}, call.Method))
+	if onlyReads || status/100 == 2 || slices.Contains([]string{"POST 303", "DELETE 404", "DELETE 410"}, fmt.Sprint(call.Method, " ", status)) {
+		return &result, nil
+	}
+	kind := configurator.ResourceMutation
+	if slices.Contains([]int{429, 502, 504, 520, 524}, status) {
+		kind = configurator.HTTPUnavailable
+	}
+	refused, _ := failed(request.Name, kind, fmt.Sprint("the server responded with ", status))
+	result.Error = refused.Error
+	if request.OnError != configurator.OnErrorCatch {
+		return nil, result.Succeeded()
+	}
+	return &result, nil
 }
 
 func (f *FakeCluster) exec(name string, call configurator.ExtensionOperation) (*configurator.RequestResult, error) {
@@ -100,6 +128,8 @@ func (e FakeExec) respond(name string, sent configurator.Exec) (*configurator.Re
 		return failed(name, configurator.OutcomeUnknown, "the response was lost, so the command may have run")
 	case e.ExitCode != 0 && !sent.NoCheck:
 		return failed(name, configurator.ResourceMutation, fmt.Sprint("exit code ", e.ExitCode))
+	case sent.LimitBytes == 0 && len(e.Stdout) > limit:
+		return failed(name, configurator.ResourceGeneric, "the standard output exceeds 1 MiB; set LimitBytes")
 	}
 	output := map[string]any{"exitCode": e.ExitCode, "stderr": head(e.Stderr, limit), "truncated": max(len(e.Stdout), len(e.Stderr)) > limit}
 	if sent.Binary {

@@ -1,5 +1,5 @@
-// Package http makes requests to HTTP endpoints. Any response counts as a success, regardless of its status. Only a transport error is a
-// failure. The host does not follow redirects. It refuses non-public addresses unless its operator lists the name.
+// Package http makes requests to HTTP endpoints. A write fails unless the server responds with 2xx, a POST with 303, or a DELETE with 404
+// or 410. A read returns any status. The host does not follow redirects. It refuses non-public addresses unless its operator lists the name.
 //
 //	http.Post("https://hooks.example.com/deployed",
 //		http.Header("content-type", "application/json"), http.Body([]byte(`{"app":"web"}`)))
@@ -18,7 +18,10 @@ func Header(name, value string) Option {
 // Body sets the request body.
 func Body(body []byte) Option { return func(o *configurator.HTTPOperation) { o.Body = body } }
 
-// Repeatable marks a request that only reads, such as a query by POST. It gets no key, and a retry sends it again.
+// OnlyReads marks a request that changes nothing, such as a query by POST.
+func OnlyReads() Option { return Header("configurator-repeatable", "read") }
+
+// Repeatable marks a write that may take effect twice. It gets no key, and a retry sends it again.
 func Repeatable() Option { return Header("configurator-repeatable", "true") }
 
 // Writes marks a GET that changes something. The host then guards it like a POST.

@@ -79,7 +79,7 @@ export const REQUEST_OPTIONS = {
 };
 
 /** The options of `pods.exec`. */
-export const EXEC_OPTIONS = { container: string, stdin: bytesOrString, check: boolean, limitBytes: count, binary: boolean, repeatable: boolean };
+export const EXEC_OPTIONS = { container: string, stdin: bytesOrString, check: boolean, limitBytes: count, binary: boolean, repeatable: boolean, writes: boolean };
 
 /**
  * Names the function that creates a value, unless the value has its telling field.

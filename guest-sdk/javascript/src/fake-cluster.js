@@ -13,7 +13,7 @@ import { Input } from './input.js';
 import { KIND } from './instances.js';
 import { target } from './read-name.js';
 import { Result } from './result.js';
-import { Script } from './script.js';
+import { judged, Script } from './script.js';
 
 const EXEC = a.record(
   { command: a.strings },
@@ -35,7 +35,7 @@ export class FakeCluster extends Cluster {
     content = given(content);
     const input = /** @type {Input & { withTrigger(trigger: Trigger): Input }} */ (content.input ?? Input.of());
     const script = new Script(content);
-    super(content.trigger ? input.withTrigger(content.trigger) : input, (request) => script.answer(request) ?? answer(content, request));
+    super(content.trigger ? input.withTrigger(content.trigger) : input, (request) => script.answer(request, () => answer(content, request)));
     this.commands = script.commands;
   }
 }
@@ -44,7 +44,8 @@ export class FakeCluster extends Cluster {
  * @param {FakeContent} content
  * @param {Request} request
  */
-function answer({ objects = [], members = {}, config = {}, secrets = {}, responses = {}, writeOnly }, { requestName, operation }) {
+function answer({ objects = [], members = {}, config = {}, secrets = {}, responses = {}, writeOnly }, request) {
+  const { requestName, operation } = request;
   const fields = /** @type {Record<string, string>} */ (operation.val);
   const key = target(operation)[0].replace(/^\w+ /, '');
   const valuesIn = (/** @type {Record<string, unknown>} */ values) => (Object.hasOwn(values, key) ? [values[key]] : []);
@@ -57,7 +58,7 @@ function answer({ objects = [], members = {}, config = {}, secrets = {}, respons
       if (!responses[line]) {
         throw new HandlerError(`the fake cluster has no response to \`${line}\``, { fatal: true });
       }
-      return Result.responded(requestName, ...responses[line]);
+      return judged(request, Result.responded(requestName, ...responses[line]));
     }
     case 'kubernetes':
       return ['get', 'list'].includes(fields.verb)

@@ -13,9 +13,9 @@ export interface Headers {
 /** A string body is sent as UTF-8. */
 export interface Body {
   body?: string | Uint8Array;
-  /** Set it for a request that only reads, such as a query by POST. It gets no key, and a retry sends it again. */
+  /** Set it for a write that may take effect twice. It gets no key, and a retry sends it again. */
   repeatable?: boolean;
-  /** Set it for a GET that changes something. The host then guards it like a POST. */
+  /** False for a request that only reads, such as a query by POST. True for a GET that changes something. */
   writes?: boolean;
 }
 

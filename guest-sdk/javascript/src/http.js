@@ -1,7 +1,7 @@
 // Requests to HTTP endpoints.
 //
-// Any response counts as a success, regardless of its status. Only a transport error is a fault. The host does not follow redirects. It
-// refuses non-public addresses unless its operator lists the name.
+// A write fails unless the server responds with 2xx, a POST with 303, or a DELETE with 404 or 410. A read returns any status.
+// The host does not follow redirects. It refuses non-public addresses unless its operator lists the name.
 
 import * as a from './checks.js';
 import { check, given } from './checks.js';
@@ -19,11 +19,13 @@ const SEND = a.optionsOf({ headers: contract.headers, body: a.bytesOrString, rep
  */
 export function send(method, url, options) {
   check('http.send', arguments, { method: a.string, url: a.string, options: SEND });
-  const { headers = {}, body, repeatable = false, writes = false } = given(options);
+  const { headers = {}, body, repeatable = false, writes } = given(options);
   const sent = typeof body === 'string' ? new TextEncoder().encode(body) : body;
   const pairs = Symbol.iterator in headers ? [...headers] : Object.entries(headers);
-  if (repeatable || writes) {
-    pairs.push(['configurator-repeatable', String(!writes)]);
+  if (writes !== undefined) {
+    pairs.push(['configurator-repeatable', writes ? 'false' : 'read']);
+  } else if (repeatable) {
+    pairs.push(['configurator-repeatable', 'true']);
   }
   return { tag: 'http', val: { method, url, headers: pairs, body: sent } };
 }

@@ -8,12 +8,14 @@ export interface ExecOptions {
   stdin?: string | Uint8Array;
   /** An exit code other than 0 fails the request. Default: true. */
   check?: boolean;
-  /** The most bytes to keep of each output stream. */
+  /** The most bytes to keep of each output stream. Without it, a standard output above 1 MiB fails the request. */
   limitBytes?: number;
   /** Keeps the exact bytes of the standard output. */
   binary?: boolean;
-  /** The host may run the command again if its outcome is unknown. Set it for a command that only reads. */
+  /** The host may run the command again if its outcome is unknown. */
   repeatable?: boolean;
+  /** False for a command that only reads, which is repeatable too. */
+  writes?: boolean;
 }
 
 /** The result of a command. */

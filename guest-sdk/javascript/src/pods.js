@@ -16,12 +16,12 @@ const LOGS = a.optionsOf({ container: a.string, tailLines: a.count, limitBytes: 
 /** @type {typeof pods.exec} */
 export function exec(namespace, pod, command, options) {
   check('exec', arguments, { namespace: a.string, pod: a.string, command: a.anything, options: a.optionsOf(contract.EXEC_OPTIONS) });
-  const { container, stdin, check: mustSucceed, limitBytes, binary, repeatable } = given(options);
+  const { container, stdin, check: mustSucceed, limitBytes, binary, repeatable, writes } = given(options);
   if (!Array.isArray(command) || command.length === 0 || command.some((word) => typeof word !== 'string')) {
     throw new HandlerError('a command must be a list of strings, with the program first, such as ["ls", "-l"]', { fatal: true });
   }
   const body = { binary: binary || undefined, check: mustSucceed, command, container, limitBytes, repeatable: repeatable || undefined, ...inputOf(stdin) };
-  return new Extension('configurator.dev/exec').requestWith('create', `${namespace}/${pod}`, body);
+  return new Extension('configurator.dev/exec').requestWith('create', `${namespace}/${pod}`, writes === false ? { ...body, writes } : body);
 }
 
 /** @param {string | Uint8Array | undefined} stdin */

@@ -135,11 +135,14 @@ export class Result {
     return this.error?.kind === 'resource-not-found' ? undefined : this.objects[0];
   }
 
-  /** Returns the HTTP response. Throws like `succeeded`, or with a fatal error if this was not an HTTP request. */
+  /**
+   * Returns the HTTP response, also that of a refused write whose error you catch. Without one, throws like `succeeded`, or with a fatal
+   * error if this was not an HTTP request.
+   */
   get response() {
-    this.succeeded();
     const { httpResponse } = this.#result;
     if (!httpResponse) {
+      this.succeeded();
       throw new HandlerError(`the result \`${this.name}\` is not the result of an HTTP request`, { fatal: true });
     }
     return new HttpResponse(httpResponse);

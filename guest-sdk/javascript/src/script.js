@@ -30,15 +30,15 @@ export class Script {
   }
 
   /**
-   * Returns `undefined` for other requests.
    * @param {Request} request
+   * @param {() => Result} otherwise Answers the other requests.
    */
-  answer(request) {
+  answer(request, otherwise) {
     if (this.#failure) {
       throw this.#failure;
     }
     try {
-      return this.#select(request);
+      return this.#select(request) ?? otherwise();
     } catch (error) {
       this.#failure = error;
       throw error;
@@ -112,10 +112,27 @@ export class Script {
 }
 
 /**
+ * Fails a write by the status of its response, as the host does.
+ * @type {(request: Request, result: Result) => Result}
+ */
+export function judged({ requestName, operation, onError }, result) {
+  const { method, headers } = /** @type {{ method: string, headers: [string, string][] }} */ (operation.val);
+  const [{ status }, mark] = [result.response, new Map(headers).get('configurator-repeatable')];
+  const onlyReads = mark === 'read' || (mark !== 'false' && ['GET', 'HEAD', 'OPTIONS', 'TRACE'].includes(method));
+  if (onlyReads || (status >= 200 && status < 300) || ['POST 303', 'DELETE 404', 'DELETE 410'].includes(`${method} ${status}`)) {
+    return result;
+  }
+  const kind = [429, 502, 504, 520, 524].includes(status) ? 'http-unavailable' : 'resource-mutation';
+  result.toWire().error = Result.failed(requestName, kind, `the server responded with ${status}`, { status }).toWire().error;
+  return onError === 'catch-error' ? result : result.succeeded();
+}
+
+/**
  * Applies the options of a command to its answer, as the host does.
  * @type {(name: string, body: Untyped, answer: FakeExec) => Result}
  */
-function respond(name, { check, limitBytes = EXEC_LIMIT, binary }, { lost, exitCode = 0, ...streams }) {
+function respond(name, { check, limitBytes: chosen, binary }, { lost, exitCode = 0, ...streams }) {
+  const limitBytes = chosen ?? EXEC_LIMIT;
   checkLimit(name, limitBytes, MAX_EXEC_LIMIT);
   if (lost) {
     return Result.failed(name, 'outcome-unknown', 'the response was lost, so the command may have run');
@@ -124,6 +141,9 @@ function respond(name, { check, limitBytes = EXEC_LIMIT, binary }, { lost, exitC
     return Result.failed(name, 'resource-mutation', `exit code ${exitCode}`);
   }
   const [stdout, stderr] = [bytesOf(streams.stdout), bytesOf(streams.stderr)];
+  if (chosen === undefined && stdout.length > limitBytes) {
+    return Result.failed(name, 'resource-generic', 'the standard output exceeds 1 MiB; set `limitBytes`');
+  }
   const output = binary ? { stdoutBase64: base64.encode(stdout.subarray(0, limitBytes)) } : { stdout: textOf(stdout, limitBytes) };
   const truncated = Math.max(stdout.length, stderr.length) > limitBytes;
   return Result.answered(name, [{ exitCode, ...output, stderr: textOf(stderr, limitBytes), truncated }]);

@@ -120,6 +120,17 @@ class Script:
         return Result.answered(name, {"log": _head(log, limit), "truncated": len(log) > limit})
 
 
+def judged(request: wire.ResourceRequest, call: wire.HttpRequest, result: Result) -> Result:
+    """Fails a write by the status of its response, as the host does."""
+    status, mark = result.response.status, dict(call.headers).get("configurator-repeatable")
+    only_reads = mark == "read" or (mark != "false" and call.method in ("GET", "HEAD", "OPTIONS", "TRACE"))
+    if only_reads or 200 <= status < 300 or (call.method, status) in (("POST", 303), ("DELETE", 404), ("DELETE", 410)):
+        return result
+    kind = ErrorKind.HTTP_UNAVAILABLE if status in (429, 502, 504, 520, 524) else ErrorKind.RESOURCE_MUTATION
+    result.to_wire().error = Result.failed(result.name, kind, f"the server responded with {status}", status=status).error
+    return result if request.on_error == wire.OnError.CATCH_ERROR else result.succeeded()
+
+
 def _respond(name: str, body: dict[str, Any], answer: FakeExec) -> Result:
     """Applies the options of a command to its answer, as the host does."""
     if answer.lost:
@@ -128,6 +139,8 @@ def _respond(name: str, body: dict[str, Any], answer: FakeExec) -> Result:
         return Result.failed(name, ErrorKind.RESOURCE_MUTATION, f"exit code {answer.exit_code}")
     stdout, stderr = answer.stdout.encode() if isinstance(answer.stdout, str) else answer.stdout, answer.stderr.encode()
     limit = _limit(name, body.get("limitBytes", _EXEC_LIMIT), _MAX_EXEC_LIMIT)
+    if "limitBytes" not in body and len(stdout) > limit:
+        return Result.failed(name, ErrorKind.RESOURCE_GENERIC, "the standard output exceeds 1 MiB; set `limit_bytes`")
     truncated = max(len(stdout), len(stderr)) > limit
     output = {"exitCode": answer.exit_code, "stderr": _head(stderr, limit), "truncated": truncated}
     if body.get("binary"):

@@ -243,6 +243,7 @@ class Cluster:
         limit_bytes: int | None = None,
         binary: bool = False,
         repeatable: bool = False,
+        writes: bool = True,
         **options: Any,
     ) -> pods.ExecOutput:
         """Runs a command with `send`. Takes the options of `pods.exec` and of `request`, such as `timeout`.
@@ -250,7 +251,16 @@ class Cluster:
         Without `name`, the SDK numbers the commands of each Pod, so they must have the same order in every round.
         """
         operation = pods.exec(
-            namespace, pod, command, container=container, stdin=stdin, check=check, limit_bytes=limit_bytes, binary=binary, repeatable=repeatable
+            namespace,
+            pod,
+            command,
+            container=container,
+            stdin=stdin,
+            check=check,
+            limit_bytes=limit_bytes,
+            binary=binary,
+            repeatable=repeatable,
+            writes=writes,
         )
         name = name or self._numbered(f"exec {namespace}/{pod}"[: _read_name.MAX_LABEL])
         return pods.ExecOutput.of(self.send(name, operation, **options))

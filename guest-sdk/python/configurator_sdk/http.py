@@ -1,7 +1,7 @@
 """Requests to HTTP endpoints.
 
-Any response counts as a success, regardless of its status. Only a transport error is a fault. The host does not follow redirects. It
-refuses non-public addresses unless its operator lists the name.
+A write fails unless the server responds with 2xx, a POST with 303, or a DELETE with 404 or 410. A read returns any status.
+The host does not follow redirects. It refuses non-public addresses unless its operator lists the name.
 """
 
 from collections.abc import Iterable, Mapping
@@ -24,31 +24,35 @@ def send(
     headers: Headers | None = None,
     body: bytes | str | None = None,
     repeatable: bool = False,
-    writes: bool = False,
+    writes: bool | None = None,
 ) -> wire.Operation:
     """Creates a request with any method, written in upper case. The URL must not contain credentials. A `str` body is sent as UTF-8.
 
     The header `host` is refused, because the URL determines it. `content-length` must match the body. The host adds an `Idempotency-Key`
     header unless the request has one. The key is the same on every attempt, even after the host restarts.
 
-    Set `repeatable` for a request that only reads, such as a query by POST. It gets no key, and a retry sends it again. Set `writes` for
-    a GET that changes something. The host then guards it like a POST.
+    Set `writes=False` for a request that only reads, such as a query by POST, and `writes=True` for a GET that changes something. Set
+    `repeatable` for a write that may take effect twice. It gets no key, and a retry sends it again.
     """
-    repeatable, writes = flag(repeatable, "repeatable"), flag(writes, "writes")
+    value = "true" if flag(repeatable, "repeatable") else None
+    if writes is not None:
+        value = "false" if flag(writes, "writes") else "read"
     sent = well_formed(body).encode() if isinstance(body, str) else body
     pairs = headers.items() if isinstance(headers, Mapping) else headers or ()
-    mark = [("configurator-repeatable", "false" if writes else "true")] if repeatable or writes else []
+    mark = [("configurator-repeatable", value)] if value else []
     return wire.Operation_Http(wire.HttpRequest(method, url, [*pairs, *mark], sent))
 
 
-def get(url: str, *, headers: Headers | None = None, writes: bool = False) -> wire.Operation:
+def get(url: str, *, headers: Headers | None = None, writes: bool | None = None) -> wire.Operation:
     """Creates a GET request."""
     return send("GET", url, headers=headers, writes=writes)
 
 
-def post(url: str, *, headers: Headers | None = None, body: bytes | str | None = None, repeatable: bool = False) -> wire.Operation:
+def post(
+    url: str, *, headers: Headers | None = None, body: bytes | str | None = None, repeatable: bool = False, writes: bool | None = None
+) -> wire.Operation:
     """Creates a POST request."""
-    return send("POST", url, headers=headers, body=body, repeatable=repeatable)
+    return send("POST", url, headers=headers, body=body, repeatable=repeatable, writes=writes)
 
 
 @typed

@@ -29,14 +29,16 @@ def exec(
     limit_bytes: int | None = None,
     binary: bool = False,
     repeatable: bool = False,
+    writes: bool = True,
 ) -> wire.Operation:
     """Runs a program with its arguments, without a shell. This is a write, and needs a rule in `capabilities.exec`.
 
     - `stdin`: the standard input. Pass secrets here, because the API server logs the arguments.
     - `check`: an exit code other than 0 fails the request.
-    - `limit_bytes`: the most bytes to keep of each output stream.
+    - `limit_bytes`: the most bytes to keep of each output stream. Without it, a standard output above 1 MiB fails the request.
     - `binary`: keeps the exact bytes of the standard output.
-    - `repeatable`: the host may run the command again if its outcome is unknown. Set it for a command that only reads.
+    - `repeatable`: the host may run the command again if its outcome is unknown.
+    - `writes`: set it to false for a command that only reads, which is repeatable too.
     """
     if isinstance(command, str) or not isinstance(command, Sequence) or not command or not all(isinstance(one, str) for one in command):
         raise HandlerError('a command must be a list of strings, with the program first, such as ["ls", "-l"]', fatal=True)
@@ -55,6 +57,7 @@ def exec(
         repeatable=repeatable or None,
         stdin=stdin,
         stdinBase64=encoded,
+        writes=None if writes else False,
     )
     return Extension(_EXEC).request_with("create", f"{namespace}/{pod}", body)
 

@@ -134,8 +134,10 @@ class Result:
 
     @property
     def response(self) -> HttpResponse:
-        """Returns the HTTP response. Raises like `succeeded`, or with a fatal error if this was not an HTTP request."""
-        response = self.succeeded()._result.http_response
+        """Returns the HTTP response, also that of a refused write whose error you catch. Without one, raises like `succeeded`, or with a
+        fatal error if this was not an HTTP request.
+        """
+        response = self._result.http_response or self.succeeded()._result.http_response
         if response is None:
             raise HandlerError(f"the result `{self.name}` is not the result of an HTTP request", fatal=True)
         return HttpResponse(response)

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from . import _read_name, document, wire
-from ._script import FakeExec, FakeReview, Script, SentCommand
+from ._script import FakeExec, FakeReview, Script, SentCommand, judged
 from ._typed import typed
 from .cluster import Cluster
 from .discovery import Kind
@@ -71,11 +71,10 @@ class FakeCluster(Cluster):
         if self._failure:
             raise self._failure
         try:
-            scripted = self._script.answer(request)
+            return self._script.answer(request) or self._look_up(request)
         except HandlerError as error:
             self._failure = error
             raise
-        return scripted or self._look_up(request)
 
     def _look_up(self, request: wire.ResourceRequest) -> Result:
         name, operation = request.request_name, request.operation.value
@@ -83,7 +82,7 @@ class FakeCluster(Cluster):
             key = f"{operation.method} {operation.url}"
             if key not in self._responses:
                 raise HandlerError(f"the fake cluster has no response to `{key}`", fatal=True)
-            return Result.responded(name, *self._responses[key])
+            return judged(request, operation, Result.responded(name, *self._responses[key]))
         withholds = self._write_only and name.startswith("send#")
         if isinstance(operation, wire.KubernetesResourceRequest):
             if withholds:

@@ -1,7 +1,7 @@
 //! Requests to HTTP endpoints.
 //!
-//! Every response counts as a success, regardless of its status. Only a transport failure is a fault. The host does not follow redirects. It
-//! refuses non-public addresses unless its operator lists the host name.
+//! A write fails unless the server responds with 2xx, a POST with 303, or a DELETE with 404 or 410. A read returns any status.
+//! The host does not follow redirects. It refuses non-public addresses unless its operator lists the host name.
 //!
 //! ```
 //! use configurator_sdk::Request;
@@ -59,7 +59,12 @@ impl Http {
         self
     }
 
-    /// Marks a request that only reads, such as a query by POST. It gets no key, and a retry sends it again.
+    /// Marks a request that changes nothing, such as a query by POST.
+    pub fn only_reads(self) -> Http {
+        self.header("configurator-repeatable", "read")
+    }
+
+    /// Marks a write that may take effect twice. It gets no key, and a retry sends it again.
     pub fn repeatable(self) -> Http {
         self.header("configurator-repeatable", "true")
     }

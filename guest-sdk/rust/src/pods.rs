@@ -64,7 +64,7 @@ impl Exec {
         self.with("check", check)
     }
 
-    /// Sets the most bytes to keep of each output stream.
+    /// Sets the most bytes to keep of each output stream. Without it, a standard output above 1 MiB fails the request.
     pub fn limit_bytes(self, limit: u64) -> Exec {
         self.with("limitBytes", limit)
     }
@@ -74,7 +74,12 @@ impl Exec {
         self.with("binary", true)
     }
 
-    /// Lets the host run the command again if its outcome is unknown. Set it for a command that only reads.
+    /// Marks a command that changes nothing, which is repeatable too.
+    pub fn only_reads(self) -> Exec {
+        self.with("writes", false)
+    }
+
+    /// Lets the host run the command again if its outcome is unknown.
     pub fn repeatable(self) -> Exec {
         self.with("repeatable", true)
     }

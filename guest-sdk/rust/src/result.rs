@@ -75,9 +75,12 @@ impl RequestResult {
     /// Returns the HTTP response, regardless of its status.
     ///
     /// # Errors
-    /// Fails like [`RequestResult::object`]. Fails fatally if the request was not an HTTP request.
+    /// Fails like [`RequestResult::object`] if there is none. A refused write whose error you catch has one. Fails fatally if the request
+    /// was not an HTTP request.
     pub fn response(&self) -> Result<&HttpResponse, HandlerError> {
-        self.succeeded()?;
+        if self.http_response.is_none() {
+            self.succeeded()?;
+        }
         self.http_response.as_ref().ok_or_else(|| {
             HandlerError::fatal(format!(
                 "the result `{}` is not the result of an HTTP request",

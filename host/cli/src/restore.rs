@@ -107,7 +107,7 @@ async fn run(args: &RestoreArgs) -> Result<()> {
     }
     outln!("{verb}: {carried}, waiting: {waiting}, failed: {failed}");
     ensure!(
-        failed == 0,
+        waiting + failed == 0,
         "some objects stay held; remove the causes, and repeat the command"
     );
     Ok(())

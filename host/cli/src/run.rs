@@ -312,6 +312,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
         () = reapplying => false,
         () = signals.next() => false,
     };
+    let last_report = report.borrow().clone();
     if is_interactive && !args.until_settled {
         load_spinner::suspend(|| {
             outln!("{FAINT}stopping; a second signal stops immediately{FAINT:#}")
@@ -332,6 +333,7 @@ async fn run_host(args: &RunArgs, settings: &Settings) -> anyhow::Result<ExitCod
     }
     if has_settled {
         refusals::check(&client, &keys).await?;
+        refusals::check_objects(&last_report)?;
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -69,6 +69,8 @@ pub struct Settings {
     pub in_cluster: bool,
     /// The settings for keeping [the state of the host](program.md#where-the-state-is) in the cluster.
     pub cluster_store: ClusterStoreSettings,
+    /// Let handlers write to a store in memory on a cluster. Set this only if their keys are a cache, because a restart loses them.
+    pub keys_in_memory: bool,
     /// The settings for using [etcd](program.md#etcd) as the config store.
     pub etcd: EtcdSettings,
     /// The settings for [sharing objects](../explanation/scale.md) with other hosts.
@@ -248,6 +250,7 @@ impl Default for Settings {
             kubeconfig: None,
             context: None,
             in_cluster: false,
+            keys_in_memory: false,
             cluster_store: ClusterStoreSettings::default(),
             etcd: EtcdSettings::default(),
             sharding: ShardingSettings::default(),

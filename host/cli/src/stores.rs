@@ -106,6 +106,7 @@ impl Stores {
         }
         let is_volatile = |location| settings.is_cluster() && location == Location::Memory;
         host.volatile_config_store(is_volatile(self.layout.config))
+            .keys_in_memory(settings.keys_in_memory)
             .volatile_records(is_volatile(self.layout.records))
             .volatile_secret_store(is_volatile(self.layout.secrets))
             .config_store(self.config)

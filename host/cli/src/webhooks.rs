@@ -4,7 +4,6 @@ use std::net::TcpListener;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use configurator_cluster::objects::{items, text};
 use configurator_host::webhooks::{WebhookOptions, Webhooks};
 use http::uri::Authority;
 use kube::Client;
@@ -51,27 +50,13 @@ pub fn options(settings: &Settings, client: &Client) -> anyhow::Result<WebhookOp
     Ok(options)
 }
 
-/// Warns about each validator that `scale` bypasses, if its kind is built in or has its CRD among the manifests.
+/// Warns about each validator of a built-in kind that `scale` bypasses.
 pub fn warn_about_scale(manifests: &[Manifest]) {
-    let is_scalable = |group: &str, kind: &str| match (group, kind) {
-        ("apps", "Deployment" | "ReplicaSet" | "StatefulSet") | ("", "ReplicationController") => {
-            true
-        }
-        _ => manifests.iter().any(|Manifest { object, .. }| {
-            (
-                text(object, "/spec/group"),
-                text(object, "/spec/names/kind"),
-            ) == (group, kind)
-                && items(object, "/spec/versions")
-                    .iter()
-                    .any(|version| version.pointer("/subresources/scale").is_some())
-        }),
-    };
     for manifest in manifests.iter().filter(|one| one.is_configurator()) {
         if let Ok(declared) = manifest.configurator()
             && let Some(watched) = declared.spec.watch.group_version_kind()
-            && let Some(warning) = declared.spec.webhooks.and_then(|spec| spec.scale_warning())
-            && is_scalable(&watched.group, &watched.kind)
+            && let Some(spec) = declared.spec.webhooks
+            && let Some(warning) = spec.scale_warning(&watched.group, &watched.kind)
         {
             let (file, name) = (manifest.file.display(), manifest.name());
             crate::input::warn(format_args!(

@@ -5,7 +5,8 @@
 //! not limit the host, because the client spreads watches over as many connections as they need.
 //!
 //! The client logs in and selects a proxy as kubectl does, and renews its credentials in the background. After a 401, it repeats the request
-//! once with new credentials. It repeats nothing else, since only the caller knows which requests are safe to repeat.
+//! once with new credentials, and it repeats a refusal that came just before a starting server was ready. It repeats nothing else,
+//! since only the caller knows which requests are safe to repeat.
 
 pub mod faults;
 pub mod identification;
@@ -29,6 +30,7 @@ mod retries;
 mod route;
 mod secret_errors;
 mod source;
+mod startup;
 mod streamed_lists;
 #[cfg(test)]
 mod tests;
@@ -53,6 +55,7 @@ use self::renewal::Sessions;
 pub use self::retries::with_retries;
 pub use self::retries::with_seeded_retries;
 pub use self::source::ConfigSource;
+use self::startup::StartupGuard;
 pub use self::streamed_lists::{streaming_watcher, with_consistent_lists};
 pub use self::watch_backoff::WatchBackoff;
 
@@ -89,13 +92,11 @@ pub fn connect_to(source: ConfigSource) -> Result<Cluster, AccessError> {
     let headers = config
         .extra_headers_layer()
         .map_err(|error| AccessError::caused("cannot impersonate the user in `as`", &error))?;
-    let sessions = Sessions::start(source)?;
+    let guard = StartupGuard::new(Sessions::start(source)?, &config.cluster_url);
     let service = ServiceBuilder::new()
         .layer(config.base_uri_layer())
         .layer(headers)
-        .service_fn(move |request: Request<Body>| {
-            transport::send(sessions.clone(), request).boxed()
-        });
+        .service_fn(move |request: Request<Body>| guard.clone().send(request).boxed());
     Ok(Cluster {
         client: Client::new(service.clone(), config.default_namespace),
         requests: RequestSender(BoxCloneSyncService::new(service)),

@@ -37,6 +37,8 @@ pub struct Configurator {
     pub generation: i64,
     /// True if no new runs may start.
     pub suspend: bool,
+    /// True if only cleanups may start, because a restart would lose the keys that handlers write.
+    pub lacks_store: bool,
     /// True if the host records runs. If `None`, the host's setting applies.
     pub record: Option<bool>,
     /// The objects to watch.

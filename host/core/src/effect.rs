@@ -4,20 +4,23 @@
 //! its name.
 
 pub mod renewal;
+pub mod status;
 pub mod throttling;
 
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use self::status::Verdict;
 use crate::endpoint::Endpoint;
 use crate::fault::{Fault, FaultKind};
-use crate::plan::{InvalidRequest, Plan, PlannedAction, PlannedStep};
-use crate::request::{HttpRequest, Operation, Request};
+use crate::plan::{PlannedAction, PlannedStep};
+use crate::request::{HttpRequest, Operation};
 use crate::result::HttpResponse;
 use crate::time::Timestamp;
 
-/// The header with which a handler marks a request as safe to repeat (`true`) or as a write (`false`). It never reaches the server.
+/// The header with which a handler marks a request as a read (`read`), as safe to repeat (`true`), or as a write (`false`). It never
+/// reaches the server.
 pub(crate) const REPEATABLE: &str = "configurator-repeatable";
 /// The text that stands for a credential in a response.
 pub const REDACTED: &str = "[redacted]";
@@ -29,7 +32,7 @@ pub enum Repetition {
     Free,
     /// Send it again with its key, which the server honors.
     Keyed,
-    /// Send it again, and say that it may have happened.
+    /// Send it again, and say that it may have happened. Its method is idempotent, or a machine guards it.
     Announced,
     /// Wait for a person.
     Never,
@@ -39,47 +42,63 @@ impl Repetition {
     /// Returns `None` for a request that is neither HTTP nor a command.
     #[must_use]
     pub fn of(operation: &Operation, endpoint: Option<&Endpoint>) -> Option<Self> {
-        let honors_keys = endpoint.and_then(|endpoint| endpoint.honors_keys);
-        Some(match (operation, honors_keys) {
+        Some(match operation {
             _ if is_repeatable(operation) => Self::Free,
-            (Operation::Exec(_), _) => Self::Never,
-            (Operation::Http(_), Some(true)) => Self::Keyed,
-            (Operation::Http(http), Some(false)) if !renewal::is_idempotent(&http.method) => {
-                Self::Never
-            }
-            (Operation::Http(_), _) => Self::Announced,
+            Operation::Http(_) if endpoint.is_some_and(|it| it.honors_keys) => Self::Keyed,
+            Operation::Http(http) if renewal::is_idempotent(&http.method) => Self::Announced,
+            Operation::Http(_) | Operation::Exec(_) => Self::Never,
             _ => return None,
         })
+    }
+
+    /// Returns the repetition of a step, unless it sends nothing.
+    #[must_use]
+    pub fn of_step(step: &PlannedStep) -> Option<Self> {
+        let PlannedAction::Send(sent) = &step.action else {
+            return None;
+        };
+        let endpoint = sent.endpoint().map(|call| &*call.endpoint);
+        Self::of(&step.request.operation, endpoint)
     }
 
     /// Returns the request and its repetition if the step sends an HTTP request that is not repeatable.
     #[must_use]
     pub fn of_http_write(step: &PlannedStep) -> Option<(&HttpRequest, Self)> {
-        let (PlannedAction::Send(sent), Operation::Http(request)) =
-            (&step.action, &step.request.operation)
-        else {
-            return None;
-        };
-        let endpoint = sent.endpoint().map(|call| &*call.endpoint);
-        let repetition = Self::of(&step.request.operation, endpoint)?;
-        (repetition != Self::Free).then_some((request, repetition))
+        match (&step.request.operation, Self::of_step(step)?) {
+            (Operation::Http(request), repetition) if repetition != Self::Free => {
+                Some((request, repetition))
+            }
+            _ => None,
+        }
+    }
+}
+
+fn has_mark(request: &HttpRequest, mark: &str) -> bool {
+    let mut headers = request.headers.iter();
+    headers.any(|(name, value)| name.eq_ignore_ascii_case(REPEATABLE) && value == mark)
+}
+
+/// Returns whether an HTTP request or a command changes nothing, by its method or by its handler's word.
+#[must_use]
+pub fn only_reads(operation: &Operation) -> bool {
+    match operation {
+        Operation::Http(request) => {
+            !has_mark(request, "false") && (is_safe(&request.method) || has_mark(request, "read"))
+        }
+        Operation::Exec(request) => !request.writes,
+        _ => false,
     }
 }
 
 /// Returns whether an HTTP request or a command only reads, or has the mark.
 #[must_use]
 pub fn is_repeatable(operation: &Operation) -> bool {
-    match operation {
-        Operation::Http(request) => {
-            let has_mark = |mark: &str| {
-                let mut headers = request.headers.iter();
-                headers.any(|(name, value)| name.eq_ignore_ascii_case(REPEATABLE) && value == mark)
-            };
-            !has_mark("false") && (is_safe(&request.method) || has_mark("true"))
+    only_reads(operation)
+        || match operation {
+            Operation::Http(request) => has_mark(request, "true") && !has_mark(request, "false"),
+            Operation::Exec(request) => request.repeatable,
+            _ => false,
         }
-        Operation::Exec(request) => request.repeatable,
-        _ => false,
-    }
 }
 
 /// Returns whether an HTTP method changes nothing (RFC 9110, section 9.2.1).
@@ -99,10 +118,7 @@ pub fn may_write(capabilities: &crate::capability::Capabilities) -> bool {
 #[must_use]
 pub fn is_lost(result: Result<Option<&HttpResponse>, &Fault>, has_left: Option<bool>) -> bool {
     match result {
-        // A gateway reports that it has no answer from the server behind it. Cloudflare has its own numbers.
-        Ok(response) => {
-            response.is_some_and(|response| matches!(response.status, 502 | 504 | 520 | 524))
-        }
+        Ok(response) => response.is_some_and(|it| Verdict::of("", it.status) == Verdict::Unknown),
         Err(fault) => has_left.unwrap_or(matches!(
             fault.kind,
             FaultKind::HttpUnavailable | FaultKind::OutcomeUnknown
@@ -144,7 +160,7 @@ pub enum Outcome {
     Unknown,
     /// The outcome is unknown, and the host has asked a person at this time.
     Held(Timestamp),
-    /// The server has responded with a 4xx at this time.
+    /// The server has refused the write at this time, with a status below 500.
     Refused(Timestamp),
     /// The server has responded with a 5xx at this time.
     Failed(Timestamp),
@@ -161,7 +177,7 @@ impl Outcome {
 }
 
 /// The digests that tell one write from another.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Intention {
     /// Covers the cause of the run, and the request.
     pub request: String,
@@ -189,6 +205,8 @@ pub struct Stored {
     pub has_answer: bool,
     /// True if it should have the answer, but could not keep it.
     pub has_lost_answer: bool,
+    /// True if the write went to another base URL than its endpoint now has.
+    pub has_moved: bool,
 }
 
 /// The way to answer a write.
@@ -228,6 +246,7 @@ pub fn decide(
     let next = Decision::Send(last.generation.wrapping_add(1));
     match last.outcome {
         open if open.is_open() && repetition == Repetition::Never && !is_released => Decision::Hold,
+        _ if stored.has_moved => next,
         Outcome::Succeeded if stored.has_answer && (is_same || has_same_basis) => Decision::Keep,
         Outcome::Succeeded
             if stored.has_lost_answer
@@ -302,10 +321,10 @@ impl Doubt {
                 "may have taken effect before an earlier request changed; if it must follow that change, send it again with `configurator retry --resend`"
             }
             Self::Superseded => {
-                "has succeeded before, and is sent again because the object, the parameters or the module changed before its answer was used; check the server for a duplicate"
+                "has succeeded before, and is sent again because the object, the parameters, the module or the URL changed before its answer was used; check the server for a duplicate"
             }
             Self::Unanswered => {
-                "has succeeded before, but its answer was too large to store, so it waits for a person; mark it as `repeatable` if it only reads"
+                "has succeeded before, but its answer was too large to store, so it waits for a person; mark it with `writes=False` if it only reads"
             }
         }
     }
@@ -315,30 +334,9 @@ impl Doubt {
 #[must_use]
 pub fn held(name: &str, operation: &Operation) -> Fault {
     let message = format!(
-        "{operation}: an earlier request {name:?} may have taken effect, and the endpoint ignores idempotency keys; check the server, then run `configurator retry`"
+        "{operation}: an earlier request {name:?} may have taken effect, and the server is not known to honor idempotency keys; check the server, then run `configurator retry`"
     );
     Fault::new(FaultKind::OutcomeUnknown, message)
-}
-
-/// Refuses a write that must not be repeated, if `obstacle` names a reason why the host could not tell its attempts apart.
-pub(crate) fn check_guards(
-    plan: Plan,
-    obstacle: impl Fn(&Request) -> Option<&'static str>,
-) -> Result<Plan, InvalidRequest> {
-    for step in &plan.steps {
-        if let Some((request, Repetition::Never)) = Repetition::of_http_write(step)
-            && let Some(obstacle) = obstacle(&step.request)
-        {
-            return Err(InvalidRequest {
-                name: step.request.name.clone(),
-                reason: format!(
-                    "its endpoint ignores idempotency keys, so a {} {obstacle}",
-                    request.method
-                ),
-            });
-        }
-    }
-    Ok(plan)
 }
 
 #[cfg(test)]
@@ -373,7 +371,7 @@ mod tests {
                 let stored = Stored {
                     has_request: outcome.is_open(),
                     has_answer: outcome == Outcome::Succeeded && repetition == Repetition::Never,
-                    has_lost_answer: false,
+                    ..Stored::default()
                 };
                 // The same request, one with another time in it, and one that follows a change.
                 let decisions =

@@ -60,8 +60,8 @@ pub struct Endpoint {
     pub client_certificate: Option<ObjectRef>,
     /// The rate at which the host may send requests.
     pub rate_limit: Option<RateLimit>,
-    /// Whether the server honors idempotency keys. `None` if the declaration does not say.
-    pub honors_keys: Option<bool>,
+    /// True if the server is declared to honor idempotency keys.
+    pub honors_keys: bool,
     /// The fields of an object that complete the endpoint. The endpoint of an [`EndpointCall`] is complete, and has none.
     pub from_object: Option<ObjectFields>,
     /// The choices of the object that has completed the endpoint.
@@ -184,7 +184,13 @@ impl EndpointCall {
                 "the endpoint {name} has `fromObject`, so only the run of an object can use it"
             ));
         }
-        if !stays_below(rest.split(['?', '#']).next().unwrap_or_default()) {
+        // The client would drop a fragment, and so address something else.
+        if rest.contains('#') {
+            return Err(format!(
+                "a request to the endpoint {name} cannot have a fragment; write `#` as `%23`"
+            ));
+        }
+        if !stays_below(rest.split('?').next().unwrap_or_default()) {
             return Err(format!(
                 "the path could leave the base URL of the endpoint {name}; it must be UTF-8 without `..` segments and control characters, even after decoding"
             ));

@@ -38,6 +38,7 @@ pub(crate) fn configurator() -> Configurator {
         uid: "c-uid".into(),
         generation: 1,
         suspend: false,
+        lacks_store: false,
         cache: crate::configurator::CacheOptions::default(),
         status_conditions: false,
         secure_random: None,

@@ -80,6 +80,21 @@ impl PlannedStep {
         matches!(self.action, PlannedAction::Send(_)) && self.request.operation.is_mutating()
     }
 
+    fn writes(&self) -> bool {
+        let request = &self.request;
+        !crate::effect::only_reads(&request.operation)
+            && !crate::rounds::is_read(request)
+            && crate::metric::report_of(request).is_none()
+    }
+
+    /// Returns whether this is a write whose failure only its `group-by` catches. The next handler sees that failure, but has not taken it on.
+    pub(crate) fn is_caught_by_group(&self) -> bool {
+        self.on_error == OnError::CatchError
+            && self.request.on_error.is_none()
+            && !self.request.is_declarative
+            && self.writes()
+    }
+
     /// Returns whether this step may change something that outlives a namespace.
     #[must_use]
     pub fn has_effect_beyond(&self, namespace: &str) -> bool {
@@ -88,15 +103,10 @@ impl PlannedStep {
 }
 
 impl Plan {
-    /// Returns whether a request may change something. A repeatable HTTP request only reads, but a repeatable command may write.
+    /// Returns whether a request may change something.
     pub(crate) fn writes(&self) -> bool {
-        let only_reads = |request: &Request| match &request.operation {
-            operation @ Operation::Http(_) => crate::effect::is_repeatable(operation),
-            _ => crate::rounds::is_read(request) || crate::metric::report_of(request).is_some(),
-        };
-        (self.steps.iter()).any(|step| {
-            !matches!(step.action, PlannedAction::Refuse(_)) && !only_reads(&step.request)
-        })
+        (self.steps.iter())
+            .any(|step| !matches!(step.action, PlannedAction::Refuse(_)) && step.writes())
     }
 }
 
@@ -592,7 +602,7 @@ pub(crate) fn is_uncaught(step: &PlannedStep, result: &RequestResult) -> bool {
 }
 
 /// Keeps the more severe of two failures. Also keeps the longer retry delay, so that the run waits as long as every server asked.
-fn keep_most_severe(known: &mut Failure, found: Failure) {
+pub(crate) fn keep_most_severe(known: &mut Failure, found: Failure) {
     let wait = known.fault.retry_after.max(found.fault.retry_after);
     if found.rank() > known.rank() {
         *known = found;

@@ -44,6 +44,7 @@ mod authorization;
 mod cleanup_wait;
 mod endpoints;
 mod failure;
+mod grouped;
 mod identity;
 mod input;
 pub mod inquiry;
@@ -176,6 +177,7 @@ pub struct Run {
     /// The number of statuses at the last call of [`take_statuses`](Self::take_statuses).
     taken_statuses: usize,
     departed: Vec<DepartedMember>,
+    grouped: grouped::GroupedFailures,
     secrets: Vec<Document>,
     leaf: Option<Box<LeafRun>>,
     module: RunModule,
@@ -255,6 +257,7 @@ impl Run {
             effects: Effects::default(),
             taken_statuses: 0,
             departed: Vec::new(),
+            grouped: BTreeMap::new(),
             secrets,
             module,
             leaf: None,

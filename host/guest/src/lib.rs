@@ -33,6 +33,8 @@ mod features;
 
 pub mod origin;
 
+pub mod salts;
+
 pub mod report;
 
 pub mod log;

@@ -11,11 +11,14 @@ use serde::Serialize;
 use crate::digest::Digest;
 use crate::features::Features;
 use crate::module::Module;
+use crate::salts::Salts;
 
 /// The argument with the trigger of each object.
 const TRIGGERS: &str = "configurator.dev/triggers";
 /// The argument that varies the secure random numbers of a call without a key. No module sees it.
 const REPEATS: &str = "configurator.dev/repeats";
+/// The argument with the [`Salts`] of such a call. No module sees it.
+const SALTS: &str = "configurator.dev/salts";
 
 /// Adds the triggers of a run to an input, if the module reads them and cannot infer them from the events.
 pub fn add_triggers(input: &mut Arc<HandlerInput>, run: &Run, module: &Module) {
@@ -53,6 +56,19 @@ pub fn add_repeats(input: &mut Arc<HandlerInput>, run: &Run) {
     }
 }
 
+/// Lets any code that repeats a call without a key draw the same numbers.
+pub fn add_salts(input: &mut Arc<HandlerInput>, salts: &Salts) {
+    if !salts.is_plain() {
+        set(input, SALTS, salts);
+    }
+}
+
+/// Returns what [`add_salts`] has added.
+pub(crate) fn salts_in(input: &HandlerInput) -> Option<Salts> {
+    let mut args = input.pass_through_args.iter();
+    args.find(|(name, _)| name == SALTS)?.1.read().ok()
+}
+
 /// Returns the key that [`add_repeats`] has asked for.
 pub(crate) fn predictable_key(input: &HandlerInput) -> Option<[u8; 32]> {
     let (_, repeats) = input
@@ -65,7 +81,7 @@ pub(crate) fn predictable_key(input: &HandlerInput) -> Option<[u8; 32]> {
 
 /// Returns whether a module receives an argument. A replay may pass a recorded input to a module with fewer features.
 pub(crate) fn is_visible(argument: &str, features: Features) -> bool {
-    argument != REPEATS && (argument != TRIGGERS || features.triggers)
+    ![REPEATS, SALTS].contains(&argument) && (argument != TRIGGERS || features.triggers)
 }
 
 fn set(input: &mut Arc<HandlerInput>, name: &str, value: &impl Serialize) {

@@ -12,6 +12,8 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::Notify;
 
+use crate::salts::Salts;
+
 /// The time for which a call waits before others give way to it.
 const PATIENCE: Duration = Duration::from_millis(500);
 /// The CPU time after which a team's only call first gives way.
@@ -21,9 +23,19 @@ const HANDOVER: Duration = Duration::from_millis(150);
 
 /// What a call has used in all its attempts: the CPU time with long turns, and secure random numbers.
 #[derive(Debug, Default)]
-pub struct CallMeter(AtomicU64, AtomicBool);
+pub struct CallMeter(AtomicU64, AtomicBool, Option<Arc<Mutex<Salts>>>);
 
 impl CallMeter {
+    /// Returns a meter whose call takes its salts from here, and notes its draws.
+    #[must_use]
+    pub fn salted(salts: Arc<Mutex<Salts>>) -> Self {
+        Self(AtomicU64::default(), AtomicBool::default(), Some(salts))
+    }
+
+    pub(crate) fn salts(&self) -> Option<Arc<Mutex<Salts>>> {
+        self.2.clone()
+    }
+
     /// Returns the time.
     #[must_use]
     pub fn cpu_time(&self) -> Duration {

@@ -45,8 +45,8 @@ pub struct EndpointSpec {
     /// The rate at which each host may send requests. Further requests wait.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rate_limit: Option<rate_limit::EndpointRateLimitSpec>,
-    /// Whether the server honors the header `Idempotency-Key`. With `Ignored`, a POST or PATCH without a response waits for a person. By
-    /// default, the host sends it again and publishes an Event. The short form defaults to `Ignored`.
+    /// Whether the server honors the header `Idempotency-Key`. With `Honored`, the host resends a POST or PATCH whose response is
+    /// lost. Defaults to `Ignored`, with which such a write waits for a person.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub idempotency_keys: Option<IdempotencyKeysSpec>,
 }

@@ -137,8 +137,8 @@ pub struct ConfiguratorSpec {
     /// The lifetime of a module instance: one call (`Fresh`), or `limits.instanceCalls` calls (`Reuse`).
     #[serde(default)]
     pub instance_policy: InstancePolicySpec,
-    /// The secure random numbers of a chain: new in each run (`Fresh`), or the same while the object is unchanged (`Stable`). Defaults to
-    /// what each module declares. A machine is always `Stable`.
+    /// The secure random numbers: new in each run and after each changed read (`Fresh`), or the same while the object is unchanged
+    /// (`Stable`). Defaults to what each module declares.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secure_random: Option<SecureRandomSpec>,
     /// If true, the host records runs for `configurator replay`. Defaults to the host's setting.

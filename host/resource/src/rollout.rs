@@ -18,7 +18,7 @@ pub struct RolloutSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-kubernetes-map-type" = "atomic"))]
     pub rehearse: Option<RehearseSpec>,
-    /// The upgrade that may proceed although its rehearsal holds it, as `status.rollout.message` names it. `configurator rollout approve` sets it.
+    /// The upgrade that may proceed although the hosts hold it, as the status names it. `configurator rollout approve` sets it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub approved: Option<String>,
     /// Raise this number to try a module again that the hosts have rolled back. `configurator rollout retry` raises it.

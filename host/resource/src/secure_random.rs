@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 /// The runs that share their secure random numbers.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SecureRandomSpec {
-    /// Each run has its own numbers. Its rounds and retries repeat them.
+    /// Each run has its own numbers. A retry repeats one only if all that it has read before is the same.
     Fresh,
     /// All runs of an unchanged object have the same numbers.
     Stable,

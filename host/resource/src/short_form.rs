@@ -174,9 +174,6 @@ fn add_defaults(spec: &mut Map<String, Value>, watched: &str) {
     if has(spec, "sets") {
         fill_below(spec, "deletion", "sets", json!("Keep"));
     }
-    for endpoint in objects_in(spec.get_mut("endpoints")) {
-        fill(endpoint, "idempotencyKeys", json!("Ignored"));
-    }
 }
 
 /// Gives the explicit rules the scope, and appends those of the lists of kinds, so that the explicit ones keep their positions.

@@ -64,7 +64,7 @@ pub struct ScheduleSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time_zone: Option<String>,
     /// Runs the last tick that an object has missed during a restart, a hand-over or a suspension. The host records each object's last tick
-    /// in the config store. Defaults to `false`.
+    /// in the config store. Defaults to `true`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub catch_up: Option<bool>,
     /// The age beyond which `catchUp` skips a tick. By default, there is no limit.

@@ -27,14 +27,24 @@ impl WebhooksSpec {
             .any(|webhook| webhook.covers(subresource))
     }
 
-    /// Returns the warning about `validate` that applies if the watched kind has the subresource `scale`.
+    /// Returns whether `validate` sees updates, and neither lists the subresource `scale` nor opts out of it.
     #[must_use]
-    pub fn scale_warning(&self) -> Option<&'static str> {
-        let validate = self.validate.as_ref()?;
-        let is_bypassed = validate.operations.contains(&WebhookOperationSpec::Update)
-            && !validate.covers("scale")
-            && !validate.subresources.as_ref().is_some_and(Vec::is_empty);
-        is_bypassed.then_some("`kubectl scale` and autoscalers bypass the handler (set `subresources: [scale]`, or `subresources: []` to accept that)")
+    pub fn omits_scale(&self) -> bool {
+        self.validate.as_ref().is_some_and(|validate| {
+            validate.operations.contains(&WebhookOperationSpec::Update)
+                && !validate.covers("scale")
+                && !validate.subresources.as_ref().is_some_and(Vec::is_empty)
+        })
+    }
+
+    /// Returns the warning about a validator of a built-in kind that `scale` bypasses. The host covers the `scale` of a custom kind.
+    #[must_use]
+    pub fn scale_warning(&self, group: &str, kind: &str) -> Option<&'static str> {
+        let is_scalable = matches!(
+            (group, kind),
+            ("apps", "Deployment" | "ReplicaSet" | "StatefulSet") | ("", "ReplicationController")
+        );
+        (is_scalable && self.omits_scale()).then_some("`kubectl scale` and autoscalers bypass the handler (set `subresources: [scale]`, or `subresources: []` to accept that)")
     }
 }
 
@@ -55,7 +65,7 @@ pub struct AdmissionWebhookSpec {
     #[schemars(range(min = 1, max = 30))]
     pub timeout_seconds: u32,
     /// The subresources whose updates also call the handler, with the whole object: `scale`, `status`, and for Pods, `ephemeralcontainers`
-    /// and `resize`. An empty list ends the warning that `scale` bypasses a validator.
+    /// and `resize`. A validator of a custom kind also gets `scale`, unless the list is empty.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 4))]
     pub subresources: Option<Vec<String>>,

@@ -10,7 +10,7 @@ use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::handler::WatchEvent;
 use configurator_core::kubernetes_call::KubernetesCall;
 use configurator_core::machine::action::Role;
-use configurator_core::request::{Inquiry, ObjectRef, Operation, Request};
+use configurator_core::request::{Inquiry, KubernetesVerb, ObjectRef, Operation, Request};
 use configurator_core::result::SinkResponse;
 use configurator_core::run::{Attachment, Run};
 use configurator_sinks::kubernetes::Unserved;
@@ -257,8 +257,11 @@ impl Access {
         let answer = state.watches.answer(query).and_then(|answer| {
             let is_missing = !query.is_list() && answer.objects.is_empty();
             let shows_absence = is_missing || query.is_list();
-            // A machine can store what it has read, and prune much later. It therefore gets no unconfirmed absence.
-            let may_prune_later = configurator.machine.is_some() && configurator.sets.is_some();
+            // A machine can store what it has read, and delete much later. It therefore gets no unconfirmed absence.
+            let mut rules = configurator.capabilities.kubernetes.iter();
+            let may_prune_later = configurator.machine.is_some()
+                && (configurator.sets.is_some()
+                    || rules.any(|rule| rule.verbs.contains(&KubernetesVerb::Delete)));
             let response = SinkResponse {
                 query_objects: answer
                     .objects

@@ -49,6 +49,8 @@ pub struct ObservedState {
     pub running: Option<(i64, String)>,
     /// True if the Configurator is suspended, so that no new runs start.
     pub is_suspended: bool,
+    /// True if the running generation starts only cleanups, because a store is in memory.
+    pub lacks_store: bool,
     /// True if the running generation has `deletion.everyObject`.
     pub claims_every_object: bool,
     /// The reason why the newest generation does not run.
@@ -122,6 +124,10 @@ pub struct ObservedState {
 }
 
 impl ObservedState {
+    const fn awaits_store(&self) -> bool {
+        self.lacks_store && self.running.is_some() && !self.has_only_webhooks
+    }
+
     /// Returns the reason and the message of a rollout with stages that has not reached all objects.
     fn unfinished_rollout(&self) -> Option<(Reason, String)> {
         if self.running.is_none() || self.refusal.is_some() || self.is_suspended {
@@ -375,6 +381,11 @@ fn ready<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'a str,
                 refusal.reason
             ),
         ),
+        (Some(_), None) if state.awaits_store() => (
+            false,
+            Reason::StoreInMemory.name(),
+            durability::LACKS_STORE.into(),
+        ),
         (Some(_), None) if state.is_suspended && state.has_only_webhooks => (
             false,
             Reason::Suspended.name(),
@@ -443,6 +454,11 @@ fn reconciling<'a>(state: &ObservedState, others: &'a [HostStatus]) -> (bool, &'
 fn stalled(state: &ObservedState) -> (bool, &'static str, String) {
     match state.blocking_refusal() {
         Some(refusal) if refusal.is_final() => (true, refusal.reason, refusal.message.clone()),
+        _ if state.awaits_store() => (
+            true,
+            Reason::StoreInMemory.name(),
+            durability::LACKS_STORE.into(),
+        ),
         _ => match state.unfinished_rollout() {
             Some((reason, message)) if reason != Reason::RollingOut => {
                 (true, reason.name(), message)
@@ -456,6 +472,8 @@ fn stalled(state: &ObservedState) -> (bool, &'static str, String) {
 fn continuing(state: &ObservedState, generation: i64) -> String {
     let verb = if state.is_suspended {
         "stays suspended"
+    } else if state.lacks_store {
+        "waits for a durable store"
     } else {
         "continues to run"
     };

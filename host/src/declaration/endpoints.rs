@@ -67,7 +67,7 @@ fn endpoint(spec: &EndpointSpec, owner: &ObjectRef) -> Result<Endpoint, Declarat
             .as_ref()
             .map(super::rate_limit::check)
             .transpose()?,
-        honors_keys: (spec.idempotency_keys).map(|keys| keys == IdempotencyKeysSpec::Honored),
+        honors_keys: spec.idempotency_keys == Some(IdempotencyKeysSpec::Honored),
         from_object: None,
         choice: None,
         ca: spec.ca.as_ref().map(|spec| ca(spec, owner)).transpose()?,

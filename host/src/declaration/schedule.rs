@@ -18,7 +18,7 @@ pub(super) fn check(spec: &ScheduleSpec) -> Result<Schedule, DeclarationError> {
     let schedule = Schedule {
         cron: spec.cron.clone(),
         time_zone: spec.time_zone.as_deref().unwrap_or("UTC").to_owned(),
-        catch_up: spec.catch_up.unwrap_or_default(),
+        catch_up: spec.catch_up.unwrap_or(true),
         starting_deadline: spec
             .starting_deadline
             .map(|deadline| check_duration(DEADLINE_PATH, deadline))
@@ -27,7 +27,7 @@ pub(super) fn check(spec: &ScheduleSpec) -> Result<Schedule, DeclarationError> {
     if schedule.starting_deadline.is_some() && !schedule.catch_up {
         return Err(invalid_field(
             DEADLINE_PATH,
-            "limits `catchUp`, which is off; set `catchUp: true`, or remove this field",
+            "limits `catchUp`, which is off; remove one of the two fields",
         ));
     }
     match CronCalendar::parse(&schedule)?.next_after(Timestamp::default()) {

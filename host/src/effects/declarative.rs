@@ -372,12 +372,21 @@ impl DeclarativeRequests {
             let event = HostEvent::warning(owner, "OutcomeUnknown", message);
             (self.inner.publisher).emit(job.redactor.pass(event).map(HostEvent::distinct));
         }
-        response
+        let is_final = is_lost && repetition == Some(Repetition::Never);
+        response.map(|result| result.map_err(|fault| without_resend(fault, is_final)))
     }
 
     fn take_next(&self, name: &str) -> Option<DeclarativeJob> {
         self.targets().get_mut(name)?.take_next()
     }
+}
+
+/// Makes the fault of a write final if that write may have taken effect, and must not be repeated.
+pub(super) fn without_resend(mut fault: Fault, is_final: bool) -> Fault {
+    if is_final {
+        fault.kind = FaultKind::OutcomeUnknown;
+    }
+    fault
 }
 
 /// Returns a key for the resource that a request changes. The key includes the partition, ServiceAccount or Configurator, depending

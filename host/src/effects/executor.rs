@@ -80,6 +80,8 @@ pub(crate) struct SendContext<'a> {
     pub(crate) admission: Option<&'a Admission>,
     /// True for a leaf whose object is being deleted. The run's event does not show a deletion that began during the turn.
     pub(crate) is_deleting_machine: bool,
+    /// True if no handler will see the responses, so that a read fails by its status too.
+    pub(crate) is_unseen: bool,
 }
 
 impl SendContext<'_> {
@@ -395,25 +397,33 @@ impl Executor {
                         _ => noting_waits(future).await,
                     }
                 };
+                let refusal = (response.as_ref().ok()).and_then(|response| {
+                    let http = response.http_response.as_ref()?;
+                    let is_judged = !effect::only_reads(&request.operation) || sending.is_unseen;
+                    (is_judged && !request.is_declarative)
+                        .then(|| effect::status::fault_of(&request.operation, http, self.clock.now()))?
+                });
                 if let Operation::Http(_) = request.operation {
-                    Box::pin(self.review(step, (operation, &scope), &response, sending)).await;
+                    let ended = (&response, refusal.as_ref());
+                    Box::pin(self.review(step, (operation, &scope), ended, sending)).await;
                 }
                 let response = response
                     .map_err(|fault| effect::retryable_if_repeatable(&request.operation, fault));
-                if let Err(fault) = &response {
+                let fault = response.as_ref().err().or(refusal.as_ref());
+                if let Some(fault) = fault {
                     span.record("fault", fault.kind.name());
                 }
-                self.metrics.request_sent(
-                    sink,
-                    response.as_ref().err(),
-                    self.clock.now().since(started_at),
-                );
+                (self.metrics).request_sent(sink, fault, self.clock.now().since(started_at));
                 if yields && !has_waited && !open_call.is_some_and(OpenCall::keeps_thread) {
                     tokio::task::yield_now().await;
                 }
-                let settled = settled(match response {
+                let mut settled = settled(match response {
                     response if !request.is_declarative => response,
-                    Err(fault) => submit(operation, Some(fault)),
+                    Err(fault) => {
+                        let is_final = Repetition::of_step(step) == Some(Repetition::Never)
+                            && sending.findings.lock().lost.contains(&request.name);
+                        submit(operation, Some(super::declarative::without_resend(fault, is_final)))
+                    }
                     Ok(response) => {
                         match status::check(&request.operation, &response, self.clock.now()) {
                             Ok(()) => Ok(SinkResponse::default()),
@@ -424,6 +434,8 @@ impl Executor {
                         }
                     }
                 });
+                // A handler that catches the fault also gets the response.
+                settled.result.error = settled.result.error.or(refusal);
                 if suspect_permit.is_some() {
                     // Release the memory of an unreadable response before pausing.
                     drop(scope);

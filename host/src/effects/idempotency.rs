@@ -27,7 +27,7 @@ use configurator_core::layers::Write;
 use configurator_core::records::Family;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore::Identity;
-use configurator_core::run::{Run, RunMember};
+use configurator_core::run::{Run, RunMember, RunOrigin, RunTrigger};
 use configurator_core::time::Timestamp;
 use configurator_core::trigger::Trigger;
 use configurator_sinks::cipher::Cipher;
@@ -166,6 +166,23 @@ impl Effects {
         }
     }
 
+    /// Returns whether the store has a write with this name for one of these objects, or for a batch.
+    ///
+    /// # Errors
+    /// Fails if the config store cannot be read.
+    pub(crate) async fn has_write(&self, uids: &[String], request: &str) -> Result<bool, Fault> {
+        let name = writes::name_digest(request);
+        let is_own = |key: &str| {
+            (uids.iter()).any(|uid| key.starts_with(&format!("{}{uid}/", self.prefix)))
+        };
+        let entries = self.store.scan(&self.prefix).await?;
+        Ok(entries.iter().any(|(key, text)| {
+            WriteRecord::at(key, text).is_some_and(|record| {
+                (record.is_shared || is_own(key)) && record.name.is_none_or(|it| it == name)
+            })
+        }))
+    }
+
     /// Records that a person wants the request with this name to be sent once more. The name may lack the prefix of `send`.
     pub(crate) fn note_resend(&self, uid: &str, request: &str) {
         self.remember(uid, |memory| memory.resend.insert(request.to_owned()));
@@ -283,6 +300,20 @@ impl Effects {
             writes.push(Write::Put(cause_key.clone(), text));
         }
         let record_at = |key: &String, text: &String| WriteRecord::at(key, text);
+        // A resync must not end the cause of a run that has yet to use its answers, which a server may show only once.
+        let is_tick = |origin: RunOrigin| matches!(origin.trigger, RunTrigger::Tick { .. });
+        let has_answer = |(key, text): (&String, &String)| record_at(key, text).is_some_and(|it| it.has_answer());
+        if let Some(record) = &mut record
+            && record.trigger == trigger.digest
+            && !trigger.is_same(&record.trigger, record.scheduled_at)
+            && writes::uses_up_answers(run)
+            && !run.origins().any(is_tick)
+            && entries.iter().any(has_answer)
+        {
+            record.scheduled_at = trigger.scheduled_at;
+            let text = serde_json::to_string(record).map_err(|error| store_fault(&error))?;
+            writes.push(Write::Put(cause_key.clone(), text));
+        }
         let is_cause = |trigger: &Trigger, record: &CauseRecord| {
             trigger.is_same(&record.trigger, record.scheduled_at)
         };

@@ -158,11 +158,18 @@ impl HostBuilder {
         self
     }
 
-    /// Declares that the keys of handlers are lost with this host, although the objects of its API remain. A Configurator with rules for
-    /// the config store then has the condition `Durable` with the status `False`. Default: false.
+    /// Declares that the keys of handlers are lost with this host, although the objects of its API remain. A Configurator that may write
+    /// keys then runs only its webhooks and cleanups, unless you set [`keys_in_memory`](Self::keys_in_memory). Default: false.
     #[must_use]
     pub const fn volatile_config_store(mut self, is_volatile: bool) -> Self {
         self.volatile.keys = is_volatile;
+        self
+    }
+
+    /// Lets handlers write to a [volatile config store](Self::volatile_config_store), because their keys are only a cache. Default: false.
+    #[must_use]
+    pub const fn keys_in_memory(mut self, is_allowed: bool) -> Self {
+        self.volatile.allows_keys = is_allowed;
         self
     }
 

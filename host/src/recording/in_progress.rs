@@ -125,14 +125,27 @@ impl<M: Clone + Send + 'static> RecordingInProgress<M> {
         }
     }
 
-    /// Collects the random values of these calls, and of earlier calls for the same objects.
+    /// Collects the random values of these calls and of the answers to their writes, and those of earlier calls for the same objects.
     fn learn_random_values(&mut self) -> Result<(), ReplaceError> {
         let (recent, uids) = (&self.recorder.random_values, &self.recording.uids);
         let mut all: Vec<Document> = uids.iter().flat_map(|uid| lock(recent).of(uid)).collect();
         for call in &self.calls {
+            let mut values = BTreeSet::new();
             if let Some(seeded) = &call.seeded_result {
-                let values =
-                    random_values::find(&result_as_json(&call.result), &result_as_json(seeded));
+                let (live, seeded) = (result_as_json(&call.result), result_as_json(seeded));
+                values.extend(random_values::find(&live, &seeded));
+            }
+            if let Ok(output) = &call.result {
+                // A name or a uid that the call has received is no news.
+                let mut answered = super::answers::credentials(output, &call.results);
+                if !answered.is_empty() {
+                    let received = serde_json::to_string(&call.input.resource_object);
+                    let received = received.map_err(|_| ReplaceError)?;
+                    answered.retain(|text| !received.contains(text));
+                }
+                values.extend(answered);
+            }
+            if !values.is_empty() {
                 let values = Document::of(&values).map_err(|_| ReplaceError)?;
                 lock(recent).add(uids, &values);
                 all.push(values);

@@ -1,6 +1,7 @@
 //! Recordings of runs. A recording is a file from which you can replay a run's calls bit for bit.
 
-pub(crate) mod backlog;
+pub(crate) mod answers;
+mod backlog;
 mod charts;
 pub(crate) mod format;
 mod format_1;

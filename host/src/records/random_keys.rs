@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use configurator_core::configurator::{Configurator, SecureRandom};
 use configurator_core::fault::Fault;
+use configurator_core::machine::action::Role;
 use configurator_core::run::{Call, Run};
 use configurator_core::time::Timestamp;
 use configurator_guest::module::Module;
@@ -129,10 +130,15 @@ impl RunKey {
     }
 }
 
-/// Returns whether a module gets fresh numbers under a Configurator. An entry of a machine outlives its host, so its numbers are stable.
+/// Returns whether a module gets fresh numbers under a Configurator.
 pub(crate) fn is_fresh(configurator: &Configurator, module: &Module) -> bool {
-    let chosen = configurator.secure_random.unwrap_or(module.secure_random());
-    configurator.machine.is_none() && chosen == SecureRandom::Fresh
+    configurator.secure_random.unwrap_or(module.secure_random()) == SecureRandom::Fresh
+}
+
+/// Returns whether a module's numbers differ from those of earlier runs. The entry of a machine's step outlives its host, so it has a
+/// stable key, and only what it finds changes its numbers.
+pub(crate) fn has_run_key(run: &Run, module: &Module) -> bool {
+    is_fresh(run.configurator(), module) && run.role() != Some(Role::Node)
 }
 
 /// Returns the status for the modules that can draw secure numbers, or for the main module if none can.

@@ -117,6 +117,7 @@ pub(crate) async fn drive(
     let driver = Driver {
         open_call: open_call.clone(),
         meter: Arc::default(),
+        salts: Arc::default(),
         admission: Admission::default(),
         started_at: context.clock.now(),
         responses: context.responses.resume(take_reservation(&mut run)),
@@ -174,6 +175,8 @@ struct Driver {
     open_call: Arc<OpenCall>,
     /// The CPU time of the latest call, which may continue after its reads.
     meter: Arc<configurator_guest::shares::CallMeter>,
+    /// The salts of the current handler's secure numbers.
+    salts: Arc<std::sync::Mutex<configurator_guest::salts::Salts>>,
     admission: Admission,
     /// The lines that the latest call has logged.
     log_lines: held_log::Lines,
@@ -604,7 +607,6 @@ impl Performer for Driver {
             size,
             "the host has no memory for the results of a waiting run, and will repeat the run later; increase the setting response_memory"
         );
-        self.warn_about_dropped_answers();
         Next::Continue(Step::Finish(self.run.finish_without_pausing(pause)))
     }
 

@@ -96,7 +96,8 @@ impl LiveSet {
         else {
             return true;
         };
-        let desired = desired_object(entry, compiled.kind.as_ref(), object);
+        let mut desired = desired_object(entry, compiled.kind.as_ref(), object);
+        super::job_expiry::remove_ttl(key, &mut desired);
         let found = deviations(&desired, object);
         let mut has_drifted = false;
         self.stored.receipts.update(&member.nonce, |receipt| {
@@ -137,7 +138,8 @@ impl LiveSet {
         if receipt.admitted.is_empty() || marks::digest_of(written) != Some(&compiled.digest) {
             return None;
         }
-        let desired = desired_object(entry, compiled.kind.as_ref(), written);
+        let mut desired = desired_object(entry, compiled.kind.as_ref(), written);
+        super::job_expiry::remove_ttl(key, &mut desired);
         let dropped = deviations(&desired, written).into_iter();
         let dropped = Vec::from_iter(
             dropped
@@ -145,17 +147,6 @@ impl LiveSet {
                 .map(|one| one.pointer()),
         );
         (!dropped.is_empty()).then_some(dropped)
-    }
-
-    /// Returns the keys that the entry of a Secret gives a null, which a server stores as an empty value.
-    pub(super) fn emptied_keys(&self, key: &MemberKey, written: &Value) -> Option<Vec<String>> {
-        (written.get("apiVersion")? == "v1" && written.get("kind")? == "Secret").then_some(())?;
-        let (entry, _) = self.desired.as_ref()?.entry_of(key)?;
-        let desired = object_of(entry)?.to_value();
-        let data = desired.get("data")?.as_object()?;
-        let nulls = data.iter().filter(|(_, value)| value.is_null());
-        let nulls = Vec::from_iter(nulls.map(|(name, _)| name.clone()));
-        (!nulls.is_empty()).then_some(nulls)
     }
 
     /// Returns whether the receipt of a member proves a change that a run would repair.

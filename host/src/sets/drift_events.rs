@@ -47,7 +47,7 @@ impl<'a> DriftEvents<'a> {
         self.events.warn("DriftKept", message);
     }
 
-    /// Reports the fields that the server has accepted and not stored, as behind a disabled feature gate, and the nulls of a Secret.
+    /// Reports the fields that the server has accepted and not stored, as behind a disabled feature gate.
     pub(super) fn report_dropped(
         &self,
         set: &LiveSet,
@@ -63,13 +63,6 @@ impl<'a> DriftEvents<'a> {
                 "the server has accepted {key} without {fields}; check its version, its feature gates and its webhooks"
             );
             self.events.warn("FieldsDropped", message);
-        }
-        if let Some(keys) = set.emptied_keys(key, written).filter(|_| !self.is_preview) {
-            let keys = keys.join(", ");
-            let message = format!(
-                "{key} has a null for {keys}, which Kubernetes stores as an empty value; leave the key out, or give it a text"
-            );
-            self.events.warn("EmptySecretValue", message);
         }
     }
 

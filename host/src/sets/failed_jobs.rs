@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use configurator_cluster::objects::{items, text};
-use configurator_core::field;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -27,22 +26,26 @@ pub(crate) struct FailedJob {
     expires_at: Timestamp,
 }
 
-/// Returns the time at which Kubernetes deletes a Job that has failed.
-fn expiry_after_failure(job: &Value, now: Timestamp) -> Option<Timestamp> {
-    let seconds = field::at(job, "/spec/ttlSecondsAfterFinished")?.as_u64()?;
-    let mut conditions = items(job, "/status/conditions").iter();
-    let failed = conditions.find(|condition| {
+/// Returns the condition which says that a Job has failed.
+pub(super) fn has_failed(job: &Value) -> Option<&Value> {
+    items(job, "/status/conditions").iter().find(|condition| {
         text(condition, "/type") == "Failed" && text(condition, "/status") == "True"
-    })?;
-    let failed_at = text(failed, "/lastTransitionTime").parse().unwrap_or(now);
-    Some(failed_at.after(Duration::from_secs(seconds)))
+    })
 }
 
 impl LiveSet {
     /// Records whether the Job of the current entry has failed. `object` is the hash of the entry's object.
-    pub(super) fn observe_failure(&mut self, key: &MemberKey, job: &Value, object: &str) {
+    pub(super) fn observe_failure(
+        &mut self,
+        key: &MemberKey,
+        (job, ttl): (&Value, Option<u64>),
+        object: &str,
+    ) {
         let (seen_at, uid) = (self.observed_at, text(job, "/metadata/uid"));
-        let expiry = expiry_after_failure(job, seen_at).filter(|_| is_job(key));
+        let expiry = has_failed(job).zip(ttl).map(|(failed, seconds)| {
+            let failed_at = text(failed, "/lastTransitionTime").parse();
+            (failed_at.unwrap_or(seen_at)).after(Duration::from_secs(seconds))
+        });
         self.edit_receipt(key, |receipt| {
             let earlier = receipt
                 .failed

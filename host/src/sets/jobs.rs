@@ -11,7 +11,9 @@ use serde_json::{Value, json};
 
 use super::applied::keyed_hash;
 use super::digests::digest_of_entry;
+use super::failed_jobs::has_failed;
 use super::inventory::receipts::CompletedJob;
+use super::job_expiry::ttl_of;
 use super::live::{CompiledSet, LiveSet, object_of};
 
 /// The largest number of dependencies with which the host recognizes an earlier form of an entry.
@@ -37,6 +39,7 @@ struct JobEntry {
     object: String,
     earlier_digests: Box<[String]>,
     is_create_only: bool,
+    ttl: Option<u64>,
 }
 
 impl CompiledSet {
@@ -76,6 +79,7 @@ impl LiveSet {
             digest: compiled.digest.clone(),
             earlier_digests: compiled.earlier_digests.clone(),
             is_create_only: entry.on_existing == OnExisting::CreateOnly,
+            ttl: ttl_of(&object).filter(|_| is_job(key)),
             object: keyed_hash(&set.key, &object.to_string()),
         })
     }
@@ -88,8 +92,8 @@ impl LiveSet {
         else {
             return false;
         };
-        let expires = field::at(object, "/spec/ttlSecondsAfterFinished").is_some()
-            || marks::annotation(object, ONCE).is_some();
+        let ttl = job.ttl.or_else(|| ttl_of(object));
+        let expires = ttl.is_some() || marks::annotation(object, ONCE).is_some();
         self.has_expiring_jobs |= expires;
         let is_complete = match is_job(key) {
             true => health(object, false) == Health::Ready,
@@ -108,13 +112,27 @@ impl LiveSet {
             digest
         };
         if digest == Some(&job.digest) {
-            self.observe_failure(key, object, &job.object);
+            self.observe_failure(key, (object, ttl), &job.object);
         }
+        let has_ended = is_complete || has_failed(object).is_some();
+        let due = (job.ttl).filter(|ttl| {
+            has_ended && digest == Some(&job.digest) && ttl_of(object) != Some(*ttl)
+        });
+        let mut has_changed = match due {
+            Some(ttl) => {
+                let uid = field::text(object, "/metadata/uid").to_owned();
+                self.due_expiries.insert(key.clone(), (uid, ttl)).is_none()
+            }
+            None => {
+                self.due_expiries.remove(key);
+                false
+            }
+        };
         let completed = CompletedJob {
             object: job.object,
             inventory: (!expires).then(|| self.stored.uid().to_owned()),
         };
-        let mut has_changed = self
+        has_changed |= self
             .stored
             .completions
             .set(&job.nonce, digest.filter(|_| expires && is_complete));

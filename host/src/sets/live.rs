@@ -77,6 +77,8 @@ pub(crate) struct LiveSet {
     pub(super) delayed_classes: BTreeSet<Box<str>>,
     /// True if the host has seen a Job of this set that Kubernetes deletes after it ends.
     pub(super) has_expiring_jobs: bool,
+    /// The finished Jobs that lack the time to live of their entry, with their uids and that time.
+    pub(super) due_expiries: BTreeMap<MemberKey, (String, u64)>,
     /// The conditions of each member and whether it needs a status, while `desired` is `None`.
     pub(super) recalled: HashMap<MemberKey, (Conditions, bool)>,
     /// The key of the imprints in the receipts, once the host has inspected the set without its entries.
@@ -256,6 +258,7 @@ impl LiveSet {
             survivors: None,
             delayed_classes: BTreeSet::new(),
             has_expiring_jobs: false,
+            due_expiries: BTreeMap::new(),
             recalled: HashMap::new(),
             imprint_key: None,
             causes: HashMap::new(),
@@ -359,7 +362,7 @@ impl LiveSet {
             self.members.change_standing(key, |standing| {
                 (standing.rollout, standing.is_kept) = (None, false);
                 (standing.is_released, standing.needs_seal) = (false, false);
-                standing.has_finished = None;
+                (standing.has_finished, standing.is_working) = (None, false);
                 standing.needs_repair |= was_applied;
             });
             if super::jobs::is_job(key) {
@@ -443,6 +446,8 @@ impl LiveSet {
             (standing.rollout, standing.needs_repair) = (rollout, needs_repair);
             (standing.is_kept, standing.is_released) = (is_kept, is_released);
             (standing.needs_seal, standing.has_finished) = (needs_seal, has_finished);
+            standing.is_working = has_finished == Some(false)
+                && field::at(object, "/status/ready").is_some_and(|ready| ready != 0);
             standing.is_unseen &= is_unowned;
             standing.awaits_entry = awaits_entry;
             (standing.drain)

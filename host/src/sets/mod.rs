@@ -67,6 +67,7 @@ mod idle;
 mod imprint;
 mod inspection;
 mod inventory;
+mod job_expiry;
 mod jobs;
 mod kinds;
 mod left;

@@ -2,6 +2,7 @@
 //!
 //! A *set* consists of the objects, keys and secrets (its *members*) that should exist for one watched object (its *owner*).
 
+mod guards;
 mod jobs;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -273,6 +274,7 @@ pub(super) struct PreTerminator<'a> {
     permit: Option<&'a Permit>,
     redactor: &'a Arc<Redactor>,
     yields: bool,
+    clock: &'a configurator_tasks::clock::SharedClock,
     journal: Option<&'a Journal>,
     storage: SetStorage<'a>,
     actions: MemberActions<'a>,
@@ -289,6 +291,7 @@ impl<'a> PreTerminator<'a> {
             permit: context.permit,
             redactor: context.redactor,
             yields: context.yields,
+            clock: context.clock,
             journal: context.journal,
             storage: SetStorage::new(context),
             actions: MemberActions::new(context),
@@ -373,7 +376,7 @@ impl<'a> PreTerminator<'a> {
     }
 
     /// Sends the requests that precede the deletion of the members. Sends each request when its dependencies are ready, and does not repeat
-    /// a successful request. If a host stops before it records the success, the server may receive the request twice.
+    /// a successful request. If a host stops before it records the success, it repeats only what [may be repeated](guards).
     pub(super) async fn send(
         &self,
         set: &mut LiveSet,
@@ -415,6 +418,9 @@ impl<'a> PreTerminator<'a> {
                 .into_iter()
                 .map(|request| jobs::without_ttl(self.run, request));
             let plan = plan_of(self.run, next.collect())?;
+            if let Some(failure) = self.guard(set, &plan).await? {
+                return Ok(Preparation::failed(failure, self.redactor));
+            }
             let keys = self.keys(set, &plan).await?;
             let sending = SendContext {
                 run: self.run,
@@ -430,12 +436,14 @@ impl<'a> PreTerminator<'a> {
                 open_call: None,
                 admission: Some(&Admission::default()),
                 is_deleting_machine: false,
+                is_unseen: true,
             };
             let mut executed = self.executor.execute(&plan, sending).await;
             for (step, result) in plan.steps.iter().zip(&mut executed.results) {
                 jobs::refuse_stale(self.run, (&step.request, result), owner);
             }
             let mut has_skipped = false;
+            guards::settle(set, &executed.results, &sending.findings.lock());
             for (step, result) in plan.steps.iter().zip(&executed.results) {
                 let is_dropped = step.on_error == OnError::DropError;
                 let has_succeeded = match &result.error {

@@ -604,6 +604,11 @@ impl Sets {
         Some(Timestamp::from_millis(seconds.saturating_mul(1000)))
     }
 
+    /// Returns the number of sets that are not ready, according to their last statuses.
+    pub(crate) fn unready(&self) -> usize {
+        self.metrics.unready()
+    }
+
     /// Updates the metrics of a set.
     pub(super) fn count(&self, uid: &str, counts: SetCounts) {
         let mut state = self.state();

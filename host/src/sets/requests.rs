@@ -81,7 +81,8 @@ impl<'a> MemberRequests<'a> {
                 None
             }
         };
-        let marked = marks.apply_to(object, version).map_err(|error| {
+        let object = super::job_expiry::without_ttl(key, object);
+        let marked = marks.apply_to(&object, version).map_err(|error| {
             let message = format!("the object of an entry is {error}");
             Fault::new(FaultKind::ResourceGeneric, message)
         })?;

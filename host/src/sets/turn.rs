@@ -254,6 +254,9 @@ impl<'a> Attempt<'a> {
                 self.storage
                     .publish(set, status, counts(&planned.state))
                     .await?;
+                if hold.is_none() && !set.due_expiries.is_empty() {
+                    Box::pin(actions.start_expiries(set)).await?;
+                }
                 return Ok(end);
             }
             let now = self.clock.now();

@@ -2,7 +2,7 @@
 
 use configurator_cluster::objects::text;
 use configurator_core::desired::admission::{Deviation, deviations};
-use configurator_core::desired::adoption::earlier_deployers;
+use configurator_core::desired::adoption::{disown_other_keys, earlier_deployers};
 use configurator_core::desired::ownership::{self, OwnedFields};
 use configurator_core::desired::{DesiredEntry, managed_fields, marks};
 use configurator_core::desired::{helm_marks, owner_ties, released};
@@ -310,6 +310,9 @@ impl<'a> Update<'a> {
         };
         let mut fields = managed_fields::transfer_ownership(live, is_source, &self.manager)?;
         helm_marks::disown_policy(&mut fields, &self.manager);
+        if !is_member && self.member.0.group_kind() == ("", "Secret") {
+            disown_other_keys(&mut fields, &self.manager, &self.object.to_value());
+        }
         Some(fields)
     }
 

@@ -21,6 +21,7 @@ use configurator_core::result::RequestResult;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+pub(crate) use self::commands::random_looking;
 pub(crate) use self::encodings::{base64_encodings, encodings, is_encoded, is_padding, trimmed};
 pub(crate) use self::finder::Finder;
 pub(crate) use self::gate::{Redact, Redacted};

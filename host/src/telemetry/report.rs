@@ -40,6 +40,10 @@ pub struct ReconcilerReport {
     /// True if runs have been polling for a while for objects that are still not ready. See
     /// [`MAX_POLL_INTERVAL`](configurator_core::run::MAX_POLL_INTERVAL).
     pub has_stalled_poll: bool,
+    /// The number of objects that have failed, or that the host holds after a restore.
+    pub failed: usize,
+    /// The number of objects that a server delays, or whose set is not ready.
+    pub waiting: usize,
 }
 
 impl HostReport {
@@ -184,6 +188,8 @@ mod tests {
         is_bootstrapped: true,
         is_settled: true,
         has_stalled_poll: false,
+        failed: 0,
+        waiting: 0,
     };
 
     #[test]

@@ -47,6 +47,8 @@ pub(crate) struct NamespacePolicy {
     pub(crate) uid: String,
     /// The reason why the namespace's Configurators may not run, if they are denied.
     pub(crate) denied: Option<String>,
+    /// True if they are denied only because the host does not know the policies or the namespace.
+    pub(crate) is_unknown: bool,
     /// Limits the requests of the Configurators.
     pub(crate) ceiling: Arc<Ceiling>,
     /// Limits the resource usage of the Configurators.
@@ -67,6 +69,7 @@ impl NamespacePolicy {
         Self {
             uid: String::new(),
             denied: None,
+            is_unknown: false,
             ceiling,
             limits: PolicyLimits::default(),
             modules: ModulePolicies::default(),
@@ -201,7 +204,10 @@ impl Policies {
             .unknown_reason
             .clone()
             .unwrap_or_else(|| format!("the namespace {namespace} is unknown"));
-        Arc::new(NamespacePolicy::denied(self.host.ceiling.clone(), reason))
+        Arc::new(NamespacePolicy {
+            is_unknown: true,
+            ..NamespacePolicy::denied(self.host.ceiling.clone(), reason)
+        })
     }
 
     /// Waits up to 5 s until the policy for a namespace is known, and returns the current policy.
@@ -299,6 +305,7 @@ impl Policies {
         NamespacePolicy {
             uid: String::new(),
             denied: None,
+            is_unknown: false,
             ceiling: Arc::new(ceiling),
             limits,
             modules,

@@ -76,7 +76,7 @@ pub(super) fn admission(
                     kept.extend(webhook.clone().map(|webhook| (id, webhook)));
                     webhook
                 }
-                Some(_) if is_scale && !spec.covers("scale") => None,
+                Some(handlers) if is_scale && !handlers.covers(hook, "scale") => None,
                 Some(handlers) => Some(webhook(handlers, spec, &excluded, is_scale)),
             };
             let Some(Value::Object(mut fields)) = webhook else {
@@ -116,12 +116,14 @@ fn webhook(
         })
     };
     let operations = spec.operations.iter().map(|operation| operation.name());
-    let mut rules = Vec::from_iter((!is_scale).then(|| rule(plural, operations.collect())));
-    for name in spec.subresources.iter().flatten() {
-        if (name == "scale") == is_scale {
-            rules.push(rule(&format!("{plural}/{name}"), vec!["UPDATE"]));
-        }
-    }
+    let subresource = |name: &str| rule(&format!("{plural}/{name}"), vec!["UPDATE"]);
+    let listed = (spec.subresources.iter().flatten()).filter(|name| *name != "scale");
+    let rules = match is_scale {
+        true => vec![subresource("scale")],
+        false => std::iter::once(rule(plural, operations.collect()))
+            .chain(listed.map(|name| subresource(name)))
+            .collect(),
+    };
     let mut webhook = json!({
         "admissionReviewVersions": ["v1"],
         "sideEffects": "None",

@@ -30,9 +30,7 @@ impl Webhooks for Registry {
 
     fn admits_subresource(&self, group: &str, kind: &str, subresource: &str) -> bool {
         let all = self.of_kind(group, kind);
-        all.iter()
-            .flat_map(|handlers| &handlers.declared.spec.webhooks)
-            .any(|spec| spec.covers(subresource))
+        (all.iter()).any(|it| Hook::ALL.into_iter().any(|hook| it.covers(hook, subresource)))
     }
 
     fn admit<'a>(
@@ -102,7 +100,8 @@ impl Registry {
                 let Some(spec) = hook.admission(&handlers.declared) else {
                     continue;
                 };
-                if !(is_first || outdated.contains(&index)) || !selects(handlers, spec, write) {
+                let is_covered = (write.subresource).is_none_or(|name| handlers.covers(hook, name));
+                if !(is_first || outdated.contains(&index)) || !is_covered || !selects(handlers, spec, write) {
                     continue;
                 }
                 match self.review(handlers, hook, spec, write).await {
@@ -281,7 +280,6 @@ fn selects(handlers: &WebhookHandlers, spec: &AdmissionWebhookSpec, write: &Admi
             .operations
             .iter()
             .any(|operation| operation.name() == write.operation())
-        && write.subresource.is_none_or(|name| spec.covers(name))
         && object.into_iter().chain(write.old).any(|object| {
             matches(
                 handlers.declared.spec.watch.label_selector.clone(),

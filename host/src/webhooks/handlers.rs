@@ -141,6 +141,8 @@ pub(crate) struct WebhookHandlers {
     pub(crate) watched: WatchedResource,
     pub(crate) module: Arc<Module>,
     pub(crate) needs_random_key: bool,
+    /// True if the validator gets the writes of `scale`, although it does not list that subresource.
+    pub(crate) implies_scale: bool,
     pub(crate) guest: GuestRuntime,
     pub(crate) clock: SharedClock,
     pub(crate) series: Series,
@@ -154,6 +156,12 @@ pub(crate) struct WebhookHandlers {
 }
 
 impl WebhookHandlers {
+    /// Returns whether the updates of a subresource call this handler.
+    pub(super) fn covers(&self, hook: Hook, subresource: &str) -> bool {
+        (hook.admission(&self.declared)).is_some_and(|spec| spec.covers(subresource))
+            || self.implies_scale && hook == Hook::Validate && subresource == "scale"
+    }
+
     pub(super) fn timeout(&self, hook: Hook) -> Duration {
         hook.admission(&self.declared).map_or(MAX_TIMEOUT, |spec| {
             Duration::from_secs(spec.timeout_seconds.into())

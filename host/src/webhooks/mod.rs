@@ -26,6 +26,7 @@ mod restoration;
 mod reviews;
 mod route;
 pub(crate) mod scale;
+pub(crate) mod scale_cover;
 mod server;
 pub(crate) mod stanza;
 mod trust;

@@ -178,6 +178,20 @@ pub(crate) async fn replicas_path(
     watch: &Watch,
     plural: &str,
 ) -> Result<String, String> {
+    let path = declared_path(client, watch, plural).await;
+    let path = path.map_err(|error| unreadable("the CRD's specReplicasPath", &error))?;
+    path.ok_or_else(|| format!(
+        "{} has no built-in subresource scale, and no CRD declares one in {}; remove it from subresources, or watch a version that has it",
+        watch.kind, watch.version
+    ))
+}
+
+/// Works like [`replicas_path`], and returns `None` if the watched version has no such pointer.
+pub(super) async fn declared_path(
+    client: &Client,
+    watch: &Watch,
+    plural: &str,
+) -> kube::Result<Option<String>> {
     // These types skip the schemas, which can be large.
     #[derive(Deserialize)]
     struct Definition {
@@ -195,27 +209,21 @@ pub(crate) async fn replicas_path(
     }
     let definition: Option<Definition> = match (watch.group.as_str(), plural) {
         ("apps", "deployments" | "replicasets" | "statefulsets")
-        | ("", "replicationcontrollers") => return Ok(REPLICAS.to_owned()),
+        | ("", "replicationcontrollers") => return Ok(Some(REPLICAS.to_owned())),
         (group, _) if !group.contains('.') => None,
         (group, _) => {
             let api = objects::api_for(client.clone(), &kind_of(Hook::Convert), "");
-            let found = objects::get_json(&api, &format!("{plural}.{group}")).await;
-            found.map_err(|error| unreadable("the CRD's specReplicasPath", &error))?
+            objects::get_json(&api, &format!("{plural}.{group}")).await?
         }
     };
     let mut versions = definition.iter().flat_map(|found| &found.spec.versions);
     let version = versions.find(|version| version.name == watch.version);
-    match version.map(|version| text(&version.subresources, "/scale/specReplicasPath")) {
-        None | Some("") => Err(format!(
-            "{} has no built-in subresource scale, and no CRD declares one in {}; remove it from subresources, or watch a version that has it",
-            watch.kind, watch.version
-        )),
-        Some(path) => Ok(path.replace('.', "/")),
-    }
+    let path = version.map(|version| text(&version.subresources, "/scale/specReplicasPath"));
+    Ok((path.filter(|path| !path.is_empty())).map(|path| path.replace('.', "/")))
 }
 
 /// Returns whether any version of a kind has the subresource `scale`.
-pub(crate) async fn is_served(client: &Client, group: &str, kind: &str) -> kube::Result<bool> {
+pub(super) async fn is_served(client: &Client, group: &str, kind: &str) -> kube::Result<bool> {
     let group = kube::discovery::group(client, group).await?;
     let kinds = group
         .versions()

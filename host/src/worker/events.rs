@@ -57,6 +57,8 @@ pub(super) enum WorkerEvent<E> {
     /// The reconciler has requested a retry of every permanently failed object.
     Retry,
     Resends(Vec<super::Resend>),
+    /// The store has said whether it has the write that a person wants to be sent again.
+    ResendChecked(Box<super::Resend>, Result<bool, String>),
     /// The reconciler has changed the module or the canary for future runs.
     ModuleChanges(Vec<RolloutMessage>),
     /// Runs have lent or reclaimed their slots.
@@ -322,8 +324,9 @@ impl Worker {
                 self.execute(actions);
             }
             WorkerEvent::Resends(resends) => {
-                resends.iter().for_each(|resend| self.on_resend(resend))
+                resends.into_iter().for_each(|it| self.check_resend(it))
             }
+            WorkerEvent::ResendChecked(resend, found) => self.on_resend(&resend, found),
             WorkerEvent::ModuleChanges(module_changes) => {
                 for change in module_changes {
                     match change {

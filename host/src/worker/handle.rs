@@ -17,7 +17,7 @@ use tokio::sync::{Notify, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use super::WorkerReport;
+use super::{Resend, WorkerReport};
 use crate::cache::ReadCache;
 use crate::rollout::Rollout;
 use crate::rollout::version::Version;
@@ -201,15 +201,4 @@ impl WorkerHandle {
     pub(crate) fn resend(&self, resend: Resend) {
         self.resends.post(resend);
     }
-}
-
-/// A person's request to send one HTTP write of one object once more, although it has succeeded.
-#[derive(Debug, serde::Serialize, serde::Deserialize)]
-pub struct Resend {
-    /// The object, as `NAMESPACE/NAME` or `NAME`.
-    pub object: String,
-    /// The name of the request.
-    pub request: String,
-    /// A text that tells this request from an earlier one.
-    pub time: String,
 }

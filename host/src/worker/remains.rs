@@ -336,7 +336,7 @@ async fn has_inventory(context: &RunContext, key: &ObjectRef, uid: &str) -> Resu
     }
 }
 
-async fn within_timeout<T>(
+pub(super) async fn within_timeout<T>(
     context: &RunContext,
     read: impl Future<Output = Result<T, Fault>>,
 ) -> Result<T, String> {

@@ -157,11 +157,18 @@ impl Worker {
             .counts(report.counts, report.looping.len());
         self.reporting.has_reported_settled = report.is_settled;
         // The queued objects of a suspended Configurator wait for a person, not for the host.
-        let rests = self.parts.configurator.suspend && report.is_listed;
+        let lacks_store = self.parts.configurator.lacks_store;
+        let rests = (self.parts.configurator.suspend || lacks_store) && report.is_listed;
+        let unready_sets = (self.parts.context.sets.as_ref()).map_or(0, |sets| sets.unready());
         self.parts.reporter.publish(ReconcilerReport {
             is_bootstrapped: report.is_bootstrapped || rests,
             is_settled: report.is_settled,
             has_stalled_poll: report.has_stalled_poll,
+            failed: counts.failed,
+            waiting: match lacks_store {
+                true => counts.objects,
+                false => counts.delayed.max(unready_sets),
+            },
         });
         self.reporting.reports.send_if_modified(|current| {
             let is_new = *current != report;

@@ -43,7 +43,7 @@ impl Response {
         let sent = millis(&result.created_timestamp);
         let answered = result.finished_timestamp.as_deref().map_or(sent, millis);
         let (problem, status, text) = match (&result.error, &result.http_response) {
-            (Some(error), _) => (
+            (Some(error), None) => (
                 Some(Problem::of(error)),
                 error.status.unwrap_or_default(),
                 error.message.clone(),
@@ -52,12 +52,12 @@ impl Response {
                 let document = result.query_objects.first().filter(|_| keeps_document);
                 (None, 0, document.cloned().unwrap_or_default())
             }
-            (None, Some(response)) if response.body.len() > MAX_BODY => {
+            (_, Some(response)) if response.body.len() > MAX_BODY => {
                 let size = response.body.len();
                 let message = format!("the response has {size} bytes; the limit is {MAX_BODY}");
                 (Some(Problem::Other), 0, message)
             }
-            (None, Some(response)) => {
+            (_, Some(response)) => {
                 let body = String::from_utf8_lossy(&response.body);
                 (None, response.status, body.into_owned())
             }

@@ -1,8 +1,8 @@
 /*
  * Requests to HTTP endpoints.
  *
- * Any response counts as a success, regardless of its status. Only a transport error is a fault. The host does not follow redirects. It
- * refuses non-public addresses unless its operator lists the name.
+ * A write fails unless the server responds with 2xx, a POST with 303, or a DELETE with 404 or 410. A read returns any status.
+ * The host does not follow redirects. It refuses non-public addresses unless its operator lists the name.
  *
  *     cfgr_http_post("https://hooks.example.com/deployed",
  *                    .headers = CFGR_HEADERS({"content-type", "application/json"}), .body = "{\"app\": \"web\"}")

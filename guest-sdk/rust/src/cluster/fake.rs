@@ -167,7 +167,7 @@ impl FakeCluster {
                 if let Some(response) = &mut result.http_response {
                     response.headers = self.headers.get(&key).cloned().unwrap_or_default();
                 }
-                return Ok(result);
+                return self.script.judge((request, http), *status, result);
             }
             Operation::Kubernetes(request) => {
                 return Ok(RequestResult::answered(
@@ -331,7 +331,8 @@ mod tests {
                 .list::<Value>(POD.list("").fields("metadata.name=db"))?
                 .is_empty()
         );
-        let created = cluster.send("create", Http::post("https://example.org").json("{}"))?;
+        let query = Http::post("https://example.org").only_reads();
+        let created = cluster.send("create", query.json("{}"))?;
         assert!(!created.response()?.error_for_status().unwrap_err().fatal);
         assert_eq!(
             cluster.sent()[0].to_string(),

@@ -100,6 +100,10 @@ impl FakeExec {
                 &format!("exit code {}", self.exit_code),
             );
         }
+        if !sent.has_limit && self.stdout.len() > sent.limit {
+            let message = "the standard output exceeds 1 MiB; set `limit_bytes`";
+            return failed(ErrorKind::ResourceGeneric, message);
+        }
         let truncated = self.stdout.len().max(self.stderr.len()) > sent.limit;
         let stderr = head(self.stderr.as_bytes(), sent.limit);
         let (field, stdout) = match sent.binary {
@@ -129,6 +133,7 @@ pub struct SentCommand {
     pub stdin: Vec<u8>,
     check: bool,
     pub(super) limit: usize,
+    has_limit: bool,
     binary: bool,
 }
 
@@ -156,6 +161,7 @@ impl SentCommand {
             namespace: namespace.to_owned(),
             pod: pod.to_owned(),
             container: body.container,
+            has_limit: body.limit_bytes.is_some(),
             command: body.command,
             stdin: match body.stdin_base64 {
                 Some(text) => base64::decode(&text)?,

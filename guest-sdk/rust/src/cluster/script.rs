@@ -6,7 +6,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::fake_exec::{FakeExec, SentCommand, head};
-use crate::bindings::configurator::handler::requests::{KubernetesResourceRequest, KubernetesVerb};
+use crate::bindings::configurator::handler::requests::{HttpRequest, KubernetesResourceRequest, KubernetesVerb};
 use crate::discovery::Kind;
 use crate::kubernetes::Resource;
 use crate::pods::EXEC;
@@ -59,6 +59,32 @@ impl Script {
         };
         self.failure = answer.as_ref().err().cloned();
         Some(answer)
+    }
+
+    /// Fails an HTTP write by the status of its response, as the host does.
+    pub(super) fn judge(
+        &mut self,
+        (request, call): (&Request, &HttpRequest),
+        status: u16,
+        mut result: RequestResult,
+    ) -> Result<RequestResult, HandlerError> {
+        let has = |mark: &str| {
+            (call.headers.iter()).any(|(name, it)| name == "configurator-repeatable" && it == mark)
+        };
+        let is_safe = matches!(&*call.method, "GET" | "HEAD" | "OPTIONS" | "TRACE");
+        let kind = match (&*call.method, status) {
+            _ if !has("false") && (is_safe || has("read")) => return Ok(result),
+            (_, 200..300) | ("POST", 303) | ("DELETE", 404 | 410) => return Ok(result),
+            (_, 429 | 502 | 504 | 520 | 524) => ErrorKind::HttpUnavailable,
+            _ => ErrorKind::ResourceMutation,
+        };
+        let message = format!("the server responded with {status}");
+        let name = &*request.request_name;
+        result.error = RequestResult::failed(name, RequestSink::Http, kind, &*message).error;
+        if request.on_error != Some(OnError::CatchError) {
+            (result.succeeded()).inspect_err(|error| self.failure = Some(error.clone()))?;
+        }
+        Ok(result)
     }
 
     fn exec(&mut self, request: &Request) -> Result<RequestResult, HandlerError> {

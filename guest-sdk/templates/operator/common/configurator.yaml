@@ -5,8 +5,8 @@ spec:
   watch:
     apiVersion: example.org/v1
     kind: MyKind
-    # To also run at fixed times, even if the host restarts just then:
-    # schedule: {cron: "30 2 * * *", catchUp: true}
+    # To also run at fixed times:
+    # schedule: {cron: "30 2 * * *"}
   module: {file: my_module.wasm}
   # The kinds in the set that the handler `reconcile` returns, in the namespace of each MyKind.
   manages: [{apiVersion: apps/v1, kind: Deployment}]
@@ -15,4 +15,4 @@ spec:
   # The host adds the conditions Ready, Reconciling and Stalled to those of the handler.
   statusConditions: true
   capabilities:
-    configstore: [{prefixes: ["basic/mykinds."], verbs: [update, delete]}]
+    kubernetes: [{apiGroups: [""], resources: [configmaps], namespaces: [default], names: ["mykinds.*"], verbs: [apply, delete]}]

@@ -1,10 +1,10 @@
-// Package handlers gives every MyKind a Deployment, and publishes its image in the config store.
+// Package handlers gives every MyKind a Deployment, and publishes its image in a ConfigMap of the namespace `default`.
 package handlers
 
 import (
 	configurator "configurator.dev/sdk"
 	"configurator.dev/sdk/conditions"
-	"configurator.dev/sdk/configstore"
+	"configurator.dev/sdk/kubernetes"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -31,18 +31,19 @@ func reconcile(myobject *MyKind, cluster *configurator.Cluster) (*configurator.O
 	if err != nil {
 		return nil, err
 	}
+	entry := map[string]any{"data": map[string]string{"image": myobject.Spec.Image}}
 	return configurator.Desired(map[string]any{"deployment": deployment(myobject)}).
-		Request(configurator.Request{Name: "publish", Operation: key(myobject).Put(myobject.Spec.Image)}).
+		Request(configurator.Request{Name: "publish", Operation: kubernetes.ConfigMap.Apply("default", entryName(myobject), entry)}).
 		Status(MyKindStatus{Conditions: []conditions.Condition{available}}), nil
 }
 
 // cleanup removes what is outside the desired set. The host deletes the Deployment.
 func cleanup(myobject *MyKind, _ *configurator.Cluster) (*configurator.Output, error) {
-	return configurator.NewOutput(configurator.Request{Name: "unpublish", Operation: key(myobject).Delete()}), nil
+	return configurator.NewOutput(configurator.Request{Name: "unpublish", Operation: kubernetes.ConfigMap.Delete("default", entryName(myobject))}), nil
 }
 
-func key(myobject *MyKind) configstore.Basic {
-	return configstore.Basic("mykinds." + myobject.Namespace + "." + myobject.Name)
+func entryName(myobject *MyKind) string {
+	return "mykinds." + myobject.Namespace + "." + myobject.Name
 }
 
 func deployment(myobject *MyKind) *appsv1.Deployment {

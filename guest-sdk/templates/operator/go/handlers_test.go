@@ -24,9 +24,9 @@ func TestAvailabilityFollowsTheDeployment(t *testing.T) {
 	}
 }
 
-func TestTheCleanupDeletesTheKey(t *testing.T) {
+func TestTheCleanupDeletesTheConfigMap(t *testing.T) {
 	output, err := cleanup(web, nil)
-	if err != nil || output.Requests[0].String() != "unpublish: config delete basic mykinds.shop.web" {
+	if err != nil || output.Requests[0].String() != "unpublish: kubernetes delete configmaps default/mykinds.shop.web" {
 		t.Errorf("got %v, %v", output, err)
 	}
 }

@@ -4,7 +4,7 @@ import json
 import unittest
 
 from configurator_sdk import Output, request
-from configurator_sdk.configstore import Basic
+from configurator_sdk.kubernetes import CONFIG_MAP
 from configurator_sdk.testing import FakeCluster
 from my_module import cleanup, reconcile
 
@@ -19,6 +19,6 @@ class TestHandlers(unittest.TestCase):
             [update] = reconcile(MYOBJECT, cluster).to_wire().statuses
             self.assertEqual(json.loads(update.status)["conditions"][0]["status"], status)
 
-    def test_the_cleanup_deletes_the_key(self):
-        expected = Output(request("unpublish", Basic("mykinds.shop.web").delete()))
+    def test_the_cleanup_deletes_the_config_map(self):
+        expected = Output(request("unpublish", CONFIG_MAP.delete("default", "mykinds.shop.web")))
         self.assertEqual(cleanup(MYOBJECT, FakeCluster()).to_wire(), expected.to_wire())

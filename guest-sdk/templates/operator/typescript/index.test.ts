@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 
 import { FakeCluster, Output, request } from 'configurator-sdk';
-import { Basic } from 'configurator-sdk/configstore';
+import { CONFIG_MAP } from 'configurator-sdk/kubernetes';
 
 import { cleanup, reconcile } from './index.js';
 
@@ -19,6 +19,6 @@ test('a MyKind is available when its Deployment is', () => {
   }
 });
 
-test('the cleanup deletes the key', () => {
-  assert.deepEqual(cleanup(myobject).toWire(), new Output(request('unpublish', new Basic('mykinds.shop.web').delete())).toWire());
+test('the cleanup deletes the ConfigMap', () => {
+  assert.deepEqual(cleanup(myobject).toWire(), new Output(request('unpublish', CONFIG_MAP.delete('default', 'mykinds.shop.web'))).toWire());
 });

@@ -1,8 +1,8 @@
-// Gives every MyKind a Deployment, and publishes its image in the config store.
+// Gives every MyKind a Deployment, and publishes its image in a ConfigMap of the namespace `default`.
 
 import { type Cluster, desired, handlers, Output, reconciler, request } from 'configurator-sdk';
 import * as conditions from 'configurator-sdk/conditions';
-import { Basic } from 'configurator-sdk/configstore';
+import { CONFIG_MAP } from 'configurator-sdk/kubernetes';
 
 import type { MyType } from './myobject.js';
 
@@ -11,19 +11,19 @@ export function reconcile(myobject: MyType, cluster: Cluster): Output {
   const status = conditions.isTrue(cluster.member('deployment'), 'Available');
   const available = { type: 'Available', status, reason: status ? 'Running' : 'Waiting' };
   return desired({ deployment: deployment(myobject) })
-    .request(request('publish', key(myobject).put(myobject.spec.image)))
+    .request(request('publish', CONFIG_MAP.apply('default', entryName(myobject), { data: { image: myobject.spec.image } })))
     .status({ conditions: [conditions.forObject(myobject, cluster.input.context.now, available)] });
 }
 
 /** Removes what is outside the desired set. The host deletes the Deployment. */
 export function cleanup(myobject: MyType): Output {
-  return new Output(request('unpublish', key(myobject).delete()));
+  return new Output(request('unpublish', CONFIG_MAP.delete('default', entryName(myobject))));
 }
 
 export default handlers({ reconcile: reconciler(reconcile), cleanup: reconciler(cleanup) });
 
-function key({ metadata }: MyType): Basic {
-  return new Basic(`mykinds.${metadata.namespace}.${metadata.name}`);
+function entryName({ metadata }: MyType): string {
+  return `mykinds.${metadata.namespace}.${metadata.name}`;
 }
 
 function deployment(myobject: MyType) {

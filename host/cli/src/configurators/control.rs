@@ -30,7 +30,7 @@ pub struct RetryArgs {
 /// Asks the hosts to retry all objects that failed permanently, or to resend one write. Does not wait for the runs.
 ///
 /// # Errors
-/// Fails if the Configurator is missing or suspended, if the object is missing, or if the cluster rejects the change.
+/// Fails if the Configurator is missing or suspended, if the object or its write is missing, or if the cluster rejects the change.
 pub fn retry(args: &RetryArgs) -> Result<ExitCode> {
     args.configurator.run(async |client, found| {
         let key = found.key();
@@ -42,7 +42,7 @@ pub fn retry(args: &RetryArgs) -> Result<ExitCode> {
                 found.spec.watch.kind
             );
             control::resend(client, &found, object.to_string(), request.clone()).await?;
-            outln!("{GOOD}✓{GOOD:#} {NAME}{key}{NAME:#}: resend of {request:?} requested for {object}; if its handler asks for a write of that name, the Event WriteRepeated confirms it");
+            outln!("{GOOD}✓{GOOD:#} {NAME}{key}{NAME:#}: {object} runs, and sends {request:?} once more if its handler still asks for it");
         } else {
             control::retry(client, &found).await?;
             outln!("{GOOD}✓{GOOD:#} {NAME}{key}{NAME:#}: retry requested");

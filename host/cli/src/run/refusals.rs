@@ -1,7 +1,8 @@
-//! The verdict of `--until-settled` on the Configurators in the files.
+//! The verdict of `--until-settled` on the Configurators in the files, and on all objects.
 
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
 use configurator_core::request::ObjectRef;
+use configurator_host::report::HostReport;
 use configurator_resource as resource;
 use kube::Client;
 
@@ -29,5 +30,18 @@ pub(super) async fn check(client: &Client, configurators: &[ObjectRef]) -> Resul
             }
         }
     }
+    Ok(())
+}
+
+/// Fails if a host has settled with objects that have failed, or that wait.
+pub(super) fn check_objects(report: &HostReport) -> Result<()> {
+    let unfinished = (report.reconcilers.iter())
+        .filter(|(_, it)| it.failed + it.waiting > 0)
+        .map(|(name, it)| format!("{name} ({} failed, {} waiting)", it.failed, it.waiting));
+    let unfinished = Vec::from_iter(unfinished).join(", ");
+    ensure!(
+        unfinished.is_empty(),
+        "some objects are not done: {unfinished}; `configurator status` and `configurator sets list -A` say why"
+    );
     Ok(())
 }

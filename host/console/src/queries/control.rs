@@ -1,13 +1,17 @@
-//! Retries, suspends, approves and rolls back a Configurator. No function waits for the hosts.
+//! Retries, suspends, approves and rolls back a Configurator. Only a resend waits for the hosts.
+
+use std::time::Duration;
 
 use configurator_cluster::objects;
+use configurator_core::companion::companion_namespace;
 use configurator_host::internal::configurator::reconciler::{RESEND_ANNOTATION, RETRY_ANNOTATION};
 use configurator_host::internal::rollout::{ROLLBACK_ANNOTATION, ROLLBACK_REVISION_ANNOTATION};
 use configurator_host::internal::worker::Resend;
 use configurator_resource::{
     Configurator, ConfiguratorStatus, RolloutStatus, StageStatus, kind_of,
 };
-use kube::api::{Patch, PatchParams};
+use k8s_openapi::api::core::v1::Event;
+use kube::api::{Api, ListParams, Patch, PatchParams};
 use kube::{Client, ResourceExt as _};
 use serde_json::{Value, json};
 
@@ -22,10 +26,13 @@ pub async fn retry(client: &Client, found: &Configurator) -> Result<(), Error> {
     request(client, found, RETRY_ANNOTATION, now).await
 }
 
-/// Asks the hosts to send one HTTP write of one object once more.
+/// How long a host may take to answer a resend.
+const RESEND_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Asks the hosts to send one HTTP write of one object once more, and waits until one has started the run.
 ///
 /// # Errors
-/// Fails like [`retry`].
+/// Fails like [`retry`], if the object has no such write, and if no host answers.
 pub async fn resend(
     client: &Client,
     found: &Configurator,
@@ -37,7 +44,29 @@ pub async fn resend(
         request: name,
         time: jiff::Timestamp::now().to_string(),
     };
-    request(client, found, RESEND_ANNOTATION, json!(resend).to_string()).await
+    let key = found.key();
+    let events = Api::<Event>::namespaced(client.clone(), companion_namespace(&key.namespace));
+    let params = ListParams::default().fields(&format!("involvedObject.name={}", key.name));
+    // Ask for nothing whose answer this user may not read.
+    events.list(&params).await?;
+    request(client, found, RESEND_ANNOTATION, json!(resend).to_string()).await?;
+    let answering = async {
+        loop {
+            tokio::time::sleep(Duration::from_millis(250)).await;
+            let mut listed = events.list(&params).await.into_iter().flatten();
+            if let Some(answer) = listed.find(|it| it.action.as_ref() == Some(&resend.time)) {
+                return answer;
+            }
+        }
+    };
+    match tokio::time::timeout(RESEND_TIMEOUT, answering).await {
+        Ok(answer) if answer.type_.as_deref() == Some("Normal") => Ok(()),
+        Ok(answer) => Err(Error::conflict(answer.message.unwrap_or_default())),
+        Err(_) => Err(Error::conflict(format!(
+            "no host has answered for {}; check that a host runs {key} and watches the object, and look for the Event ResendStarted before you repeat the command",
+            resend.object
+        ))),
+    }
 }
 
 async fn request(
@@ -102,16 +131,17 @@ pub fn held_rollout(found: &Configurator) -> Option<&RolloutStatus> {
 /// Lets a revision proceed, and returns the approval. The default is the one that waits for its approval.
 ///
 /// # Errors
-/// Fails if the Configurator has no rehearsal, if another revision or none waits, or if the cluster rejects the change.
+/// Fails if the Configurator has no rehearsal or canary, if another revision or none waits, or if the cluster rejects the change.
 pub async fn approve(
     client: &Client,
     found: &Configurator,
     revision: Option<&str>,
 ) -> Result<String, Error> {
     let (key, held) = (found.key(), held_rollout(found));
+    let rollout = &found.spec.module.rollout;
     let approval = match (revision, held) {
-        _ if found.spec.module.rollout.rehearse.is_none() => Err(format!(
-            "{key} has no spec.module.rollout.rehearse, so nothing needs an approval"
+        _ if rollout.rehearse.is_none() && rollout.canary.is_none() => Err(format!(
+            "{key} has neither a rehearsal nor a canary in spec.module.rollout, so nothing needs an approval"
         )),
         (Some(named), Some(held)) if named != held.revision && named != held.approval() => {
             Err(format!(
@@ -120,7 +150,7 @@ pub async fn approve(
             ))
         }
         (_, Some(held)) => Ok(held.approval()),
-        (Some(named), None) if named.starts_with("rev-") && named.contains("..rev-") => {
+        (Some(named), None) if named.contains("..") => {
             Ok(named.to_owned())
         }
         (_, None) => Err(format!(

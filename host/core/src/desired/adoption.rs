@@ -56,6 +56,28 @@ pub fn earlier_deployers<'a>(
     counts.into_keys().collect()
 }
 
+/// Removes the keys that `desired` omits from what the manager `set` has in a Secret's `managedFields`, so that an adoption keeps them.
+pub fn disown_other_keys(managed_fields: &mut Value, set: &str, desired: &Value) {
+    let is_desired = |name: &str| {
+        let key = name.strip_prefix("f:").unwrap_or(name);
+        ["data", "stringData"].iter().any(|part| desired.get(part).and_then(|it| it.get(key)).is_some())
+    };
+    let records = managed_fields.as_array_mut().into_iter().flatten();
+    for record in records.filter(|record| text(record, "/manager") == set) {
+        let Some(Value::Object(parts)) = record.get_mut("fieldsV1") else {
+            continue;
+        };
+        // An empty part would stand for the whole map.
+        parts.retain(|part, keys| match (part.as_str(), keys) {
+            ("f:data" | "f:stringData", Value::Object(keys)) => {
+                keys.retain(|name, _| is_desired(name));
+                !keys.is_empty()
+            }
+            _ => true,
+        });
+    }
+}
+
 fn is_defining(field: &ManagedField<'_>) -> bool {
     match field.steps[..] {
         ["f:data" | "f:binaryData", _] | ["f:spec", "f:selector", ..] | [.., "f:containers"] => {

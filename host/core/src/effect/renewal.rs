@@ -56,12 +56,13 @@ impl Renewal {
 }
 
 /// Returns whether a second write with this method has no further effect.
-pub(crate) fn is_idempotent(method: &str) -> bool {
+#[must_use]
+pub fn is_idempotent(method: &str) -> bool {
     matches!(method, "PUT" | "DELETE")
 }
 
 /// Returns the name of the endpoint in a URL.
-pub(crate) fn endpoint_name(url: &str) -> Option<&str> {
+fn endpoint_name(url: &str) -> Option<&str> {
     let rest = url.strip_prefix("endpoint://")?;
     rest.split(['/', '?', '#', '@']).next()
 }

@@ -18,6 +18,7 @@ pub(crate) fn resolve(url: &mut String, endpoints: &[Arc<Endpoint>]) -> Result<(
             let message = format!("the link is not at or below the base URL of the endpoint {name}; it must have the same scheme, host and port, and a relative link must come from the `Link` header of one URL in this run");
             Fault::new(FaultKind::ResourceGeneric, message)
         })?;
+        let rest = rest.split('#').next().unwrap_or_default();
         *url = format!("{SCHEME}{name}{rest}");
     }
     Ok(())

@@ -28,10 +28,7 @@ const ESCAPED_IN_KEY: &AsciiSet = &ESCAPED.remove(b'/');
 
 /// Returns the URL to sign and send, or the end of a sentence about the request.
 pub(super) fn of(login: &SigV4, request: &HttpRequest, url: &str) -> Result<String, &'static str> {
-    // The client would drop a fragment or a `.` segment, and so address another object.
-    if url.contains('#') {
-        return Err("cannot have a fragment; write `#` as `%23`");
-    }
+    // The client would drop a `.` segment, and so address another object.
     let (url, query) = url.split_once('?').unwrap_or((url, ""));
     let start = url.match_indices('/').nth(2);
     let (origin, path) = start.map_or((url, "/"), |(start, _)| url.split_at(start));

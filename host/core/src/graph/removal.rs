@@ -258,6 +258,10 @@ impl<'a> Removal<'a> {
             return RemovalState::Waiting(format!(
                 "{key} is being deleted; its finalizers are not complete"
             ));
+        } else if self.is_prune && standing.is_some_and(|it| it.is_working) {
+            return RemovalState::Waiting(format!(
+                "{key} is still running; wait for it, or delete it"
+            ));
         } else if self.is_prune && !is_released && !present.is_marked_for_pruning {
             budget.spend(actions, || Action::Mark(key.clone(), uid()));
         } else {

@@ -33,6 +33,8 @@ pub struct Standing {
     pub is_stranded: bool,
     /// Whether a Job without an entry has completed or failed. `None` until the host has read it.
     pub has_finished: Option<bool>,
+    /// True for a Job without an entry that still has a ready Pod. A prune lets it finish.
+    pub is_working: bool,
     /// The missing rule, if the member has no entry and the host may not prune it. Such a *leftover* holds up nothing else.
     pub leftover: Option<String>,
 }

@@ -43,6 +43,9 @@ pub(super) fn complete(request: &KubernetesRequest) -> Result<Arc<str>, String> 
         namespace => check_field(&metadata, "namespace", namespace)?,
     };
     check_generate_name(&metadata, request)?;
+    if request.group.is_empty() && request.plural == "secrets" && body.as_str().contains("null") {
+        check_values(&body.to_value())?;
+    }
     if is_complete {
         return Ok(body.shared());
     }
@@ -68,6 +71,19 @@ pub(super) fn complete(request: &KubernetesRequest) -> Result<Arc<str>, String> 
     }
     object.insert("metadata".into(), Value::Object(metadata));
     Ok(Value::Object(object).to_string().into())
+}
+
+/// Refuses a null in the data of a Secret. A server would replace the live value with an empty one.
+fn check_values(secret: &Value) -> Result<(), String> {
+    let maps = ["data", "stringData"].map(|field| secret.get(field)?.as_object());
+    let mut values = maps.into_iter().flatten().flatten();
+    match values.find(|(_, value)| value.is_null()) {
+        Some((key, _)) => Err(format!(
+            "the Secret has a null for the key {}, which Kubernetes would store as an empty value; leave the key out, or give it a text",
+            quoted(key)
+        )),
+        None => Ok(()),
+    }
 }
 
 /// Returns whether the field is present. An empty field counts as missing.

@@ -105,7 +105,7 @@ impl<'m> Engine<'m> {
             } => self.on_observed(is_changed, is_canceled),
             Event::Deleted => {
                 self.state.checking = None;
-                self.with_tree(|engine, _, root| engine.cancel_node(root, None));
+                self.with_tree(|engine, _, root| engine.cancel_node(root));
             }
             Event::Recovered => self.on_recovered(),
             Event::Sending { token } => self.on_sending(token),

@@ -11,8 +11,8 @@
 //!   its own rules.
 //! - A composite node derives its state from its children. It is done when all children are done. It fails when any child fails, and a
 //!   fatal failure of a child is also fatal for the node.
-//! - The machine does not enter a completed node again. It retries a failed node unless the failure is fatal. Until the retry, it cancels
-//!   the leaves that run in parallel with that node.
+//! - The machine does not enter a completed node again. It retries a failed node unless the failure is fatal. Only a fatal failure
+//!   cancels the leaves that run in parallel with that node.
 //! - A waiting leaf uses no resources apart from its state.
 
 pub mod action;

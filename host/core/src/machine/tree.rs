@@ -57,7 +57,7 @@ pub enum NodeKind {
     },
     /// Children that run one after another. Execution stops at the first child that is not done or has failed.
     Serial(Vec<Node>),
-    /// Children that run concurrently. When one fails, the machine cancels the unfinished children.
+    /// Children that run concurrently. When one fails permanently, the machine cancels the unfinished children.
     Parallel(Vec<Node>),
     /// A named tree.
     #[serde(with = "shared")]

@@ -32,8 +32,10 @@ impl<R> Queue<R> {
             return reserved <= now;
         }
         let reserved = rate_limiter.reserve(now);
-        self.reserved_start = Some(reserved);
+        // A start that is granted stays so, whatever the clock says later.
+        self.reserved_start = Some(Timestamp::default());
         if reserved > now {
+            self.reserved_start = Some(reserved);
             self.timer(reserved, Timer::ReservedStart);
         }
         reserved <= now

@@ -39,9 +39,14 @@ impl<R> Queue<R> {
 
     /// Returns whether no run of this chain may start. A deletion that a finalizer blocks always may.
     pub(super) fn is_suspended(&self, chain: Chain) -> bool {
-        self.configurator.suspend
-            && (chain == Chain::Phases
-                || self.configurator.deletion.detection != DeletionDetection::Finalizer)
+        let configurator = &self.configurator;
+        match chain {
+            Chain::Phases => configurator.suspend || configurator.lacks_store,
+            Chain::Deletion => {
+                configurator.suspend
+                    && configurator.deletion.detection != DeletionDetection::Finalizer
+            }
+        }
     }
 
     /// Returns whether suspects (objects that may delay others) may take a slot, or `None` if no slot is free.

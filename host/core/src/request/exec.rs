@@ -44,9 +44,12 @@ pub struct ExecRequest {
     pub limit_bytes: Option<u64>,
     /// True if the result has the standard output in base64.
     pub binary: bool,
-    /// True if the host may send the command again after an unknown outcome, such as one that only reads.
+    /// True if the host may send the command again after an unknown outcome.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub repeatable: bool,
+    /// False if the command only reads, which also makes it repeatable. Default: true.
+    #[serde(skip_serializing_if = "Clone::clone")]
+    pub writes: bool,
 }
 
 impl Default for ExecRequest {
@@ -60,6 +63,7 @@ impl Default for ExecRequest {
             limit_bytes: None,
             binary: false,
             repeatable: false,
+            writes: true,
         }
     }
 }
@@ -85,7 +89,8 @@ impl ExecRequest {
     /// Returns the response for a command that has ended. A stream that exceeds the [limit](Self::limit) loses its end.
     ///
     /// # Errors
-    /// Fails with [`FaultKind::ResourceMutation`] if `check` is set and the exit code is not 0.
+    /// Fails with [`FaultKind::ResourceMutation`] if `check` is set and the exit code is not 0. Fails permanently if the standard output
+    /// exceeds a limit that the handler has not chosen.
     pub fn respond(
         &self,
         exit_code: i32,
@@ -97,6 +102,12 @@ impl ExecRequest {
             return Err(Fault::new(FaultKind::ResourceMutation, message));
         }
         let limit = self.limit();
+        if self.limit_bytes.is_none() && stdout.len() > limit {
+            let message = format!(
+                "{self}: the command has run, but its standard output exceeds {limit} bytes; set `limit_bytes` to up to {MAX_LIMIT_BYTES}, and check `truncated`"
+            );
+            return Err(Fault::new(FaultKind::ResourceGeneric, message));
+        }
         let (field, output) = match self.binary {
             true => ("stdoutBase64", STANDARD.encode(head(stdout, limit)).into()),
             false => ("stdout", text(stdout, limit)),
@@ -168,10 +179,11 @@ impl ExecRequest {
             limit_bytes: take(body, "limitBytes", "a positive integer")?,
             binary: take(body, "binary", "true or false")?.unwrap_or_default(),
             repeatable: take(body, "repeatable", "true or false")?.unwrap_or_default(),
+            writes: take(body, "writes", "true or false")?.unwrap_or(true),
         };
         match body.keys().next() {
             Some(unknown) => Err(format!(
-                "an exec has no field {}; use command, container, stdin, stdinBase64, check, limitBytes, binary or repeatable",
+                "an exec has no field {}; use command, container, stdin, stdinBase64, check, limitBytes, binary, repeatable or writes",
                 quoted(unknown)
             )),
             None => Ok(exec),
@@ -198,6 +210,7 @@ impl ExecRequest {
             self.limit_bytes.map(|limit| ("limitBytes", json!(limit))),
             self.binary.then_some(("binary", json!(true))),
             self.repeatable.then_some(("repeatable", json!(true))),
+            (!self.writes).then_some(("writes", json!(false))),
         ];
         ExtensionRequest {
             extension: Self::EXTENSION.to_owned(),

@@ -21,7 +21,7 @@
 //! - The stored revision never gets around a missing grant. After a denial, it can only serve its webhooks.
 //! - A broken generation with `spec.suspend` suspends the stored revision that takes its place.
 //! - A revision that was rolled back does not start again by itself. It takes a pin, a new attempt, or a spec without a rollout.
-//! - If the spec asks for a rehearsal and the stable revision cannot run beside the new one, the new one waits for an approval.
+//! - If the spec asks for a rehearsal or a canary, and the stable revision cannot run beside the new one, the new one waits for an approval.
 //!
 //! # Assumptions
 //!
@@ -31,7 +31,6 @@
 //! # Caveats
 //!
 //! - The first revision of a Configurator starts at once, because there is nothing to compare it with.
-//! - Without a rehearsal, a new module also starts at once if the stable one is [`Stable::Unfit`], although the spec asks for a canary.
 //! - A new host runs nothing if it refuses the newest generation and the stored revision is missing, outdated or held.
 //! - The choice ends where a rollout begins. `stage` decides when a rollout advances.
 
@@ -191,7 +190,10 @@ pub enum Strategy {
     /// At once, because the spec has no rollout, or `configurator rollback` has pinned the revision.
     AtOnce,
     /// A new module starts as a canary.
-    Canary,
+    Canary {
+        /// True if the spec approves this revision.
+        is_approved: bool,
+    },
     /// A new module or new parameters start with a rehearsal.
     Rehearsed {
         /// True if the spec approves this revision.
@@ -225,7 +227,7 @@ pub enum Start {
     Rejected,
     /// The host refuses it, because it was rolled back and no other revision can run.
     RejectedAlone,
-    /// The host refuses it until the spec approves it, because it could only run unrehearsed.
+    /// The host refuses it until the spec approves it, because it could only run for all objects at once.
     Unrehearsed,
 }
 
@@ -238,7 +240,7 @@ impl Start {
             (_, Stable::Other, true) => Self::Rejected,
             (_, Stable::Other, false) => Self::Gradually,
             (_, _, true) => Self::RejectedAlone,
-            (Strategy::Rehearsed { is_approved: false }, Stable::Unfit | Stable::Lost, false) => {
+            (Strategy::Rehearsed { is_approved: false } | Strategy::Canary { is_approved: false }, Stable::Unfit | Stable::Lost, false) => {
                 Self::Unrehearsed
             }
             (_, Stable::None | Stable::Unfit | Stable::Lost, false) => Self::AtOnce,
@@ -350,11 +352,11 @@ mod tests {
             assert_eq!(Substitute::of(refused), expected, "{row}");
         }
         assert_eq!(
-            Start::of(Strategy::Canary, Stable::Other, false),
+            Start::of(Strategy::Canary { is_approved: false }, Stable::Other, false),
             Start::Gradually
         );
         assert_eq!(
-            Start::of(Strategy::Canary, Stable::Other, true),
+            Start::of(Strategy::Canary { is_approved: false }, Stable::Other, true),
             Start::Rejected
         );
     }
@@ -389,7 +391,7 @@ mod tests {
         for stable in [Stable::Unfit, Stable::Lost, Stable::Other] {
             assert_eq!(Start::of(Strategy::AtOnce, stable, true), Start::AtOnce);
             assert_ne!(Start::of(unapproved, stable, false), Start::AtOnce);
-            for strategy in [Strategy::Canary, unapproved, approved] {
+            for strategy in [Strategy::Canary { is_approved: false }, unapproved, approved] {
                 assert!(matches!(
                     Start::of(strategy, stable, true),
                     Start::Rejected | Start::RejectedAlone
@@ -400,8 +402,8 @@ mod tests {
         assert_eq!(Start::of(approved, Stable::Other, false), Start::Gradually);
         assert_eq!(Start::of(unapproved, Stable::None, false), Start::AtOnce);
         assert_eq!(
-            Start::of(Strategy::Canary, Stable::Unfit, false),
-            Start::AtOnce
+            [false, true].map(|is_approved| Start::of(Strategy::Canary { is_approved }, Stable::Unfit, false)),
+            [Start::Unrehearsed, Start::AtOnce]
         );
     }
 

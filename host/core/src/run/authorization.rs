@@ -59,9 +59,6 @@ impl Run {
             &entry,
             &mut self.endpoint_resolver(),
         )
-        .and_then(|plan| {
-            crate::effect::check_guards(plan, |_| Some("belongs in `deletion.phases`"))
-        })
     }
 
     /// Returns a copy of the step with a different operation. Authorizes the new operation like any other request.

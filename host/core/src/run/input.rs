@@ -16,6 +16,11 @@ impl Run {
     pub(super) fn enter(&mut self) -> Step {
         self.samples.clear();
         self.outside.wait.until = None;
+        if self.position >= self.phases().len()
+            && let Some(step) = self.fail_grouped()
+        {
+            return step;
+        }
         let is_pipeline = self.position < self.phases().len() && !self.steps().is_empty();
         self.pipeline = is_pipeline.then(Box::default);
         self.call()

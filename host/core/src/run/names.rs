@@ -91,18 +91,13 @@ impl Run {
         for request in &mut requests.resource_requests {
             self.outside.links.resolve(request);
         }
-        let plan = Plan::with_names(
+        Plan::with_names(
             requests,
             successes,
             self.plan_rules(),
             self,
             &mut self.endpoint_resolver(),
-        )?;
-        crate::effect::check_guards(plan, |request| match request.is_declarative {
-            true => Some("cannot be declarative"),
-            false => (self.is_batch() && request.of.is_none())
-                .then_some("of a batch must name its object in `of`"),
-        })
+        )
     }
 
     /// Remembers the results of reads, if the run may create objects.

@@ -12,7 +12,6 @@ use super::links::Links;
 use super::set::SetProgress;
 use super::{Chain, Finish, Run, RunMember, RunTrigger, Step};
 use crate::digest::digest_of;
-use crate::effect::renewal::{endpoint_name, is_idempotent};
 use crate::effect::throttling::is_throttled;
 use crate::effect::{Findings, REDACTED, is_lost, is_repeatable};
 use crate::fault::{FaultKind, Reaction};
@@ -33,7 +32,7 @@ pub(super) struct Outside {
     answers: BTreeMap<(usize, String), Answer>,
     /// The start and the successful writes of the other phases that the run has been in, by position.
     phases: BTreeMap<usize, (Timestamp, EarlierSuccesses)>,
-    /// The position of the latest phase in which the outcome of a write was unknown.
+    /// The position of the latest phase in which a write was refused, or its outcome was unknown.
     lost_in: Option<usize>,
     /// What the current attempt has met.
     attempt: Attempt,
@@ -62,6 +61,8 @@ struct Answer {
     is_look_up: bool,
     /// True for an HTTP write without a definite response.
     is_open: bool,
+    /// False if it only says that something is absent.
+    has_found: bool,
 }
 
 impl Run {
@@ -106,17 +107,7 @@ impl Run {
         )
     }
 
-    /// Returns the name of an HTTP write that only the memory of this run keeps from taking effect twice.
-    #[must_use]
-    pub fn unguarded_write(&self) -> Option<&str> {
-        let is_guarded = |url: &str| {
-            let mut endpoints = self.configurator.capabilities.endpoints.iter();
-            endpoints.any(|one| Some(&*one.name) == endpoint_name(url) && one.honors_keys.is_some())
-        };
-        self.kept_write(|operation| matches!(operation, Operation::Http(http) if !is_idempotent(&http.method) && !is_guarded(&http.url)))
-    }
-
-    /// Returns the name of such a write whose answer a retry would keep.
+    /// Returns the name of a write whose answer a retry would keep.
     pub(super) fn kept_write(&self, is_wanted: impl Fn(&Operation) -> bool) -> Option<&str> {
         let earlier = self.outside.phases.values().flat_map(|(_, writes)| writes);
         let mut kept = earlier.chain(&self.successes);
@@ -176,6 +167,18 @@ impl Run {
         digest_of(parts.iter().map(String::as_bytes))
     }
 
+    /// Returns a digest of what the handlers have found so far, on which their next [secure number](crate::configurator::SecureRandom)
+    /// depends. It is `None` while they have found nothing. Two attempts with one [basis](Self::basis) have the same digest.
+    #[must_use]
+    pub fn findings_digest(&self) -> Option<String> {
+        let statuses = (self.members.iter()).filter_map(|member| self.steady_status(member));
+        let statuses = Vec::from_iter(statuses.map(|status| status.to_string()));
+        let answers = self.outside.answers.values().filter(|it| it.has_found);
+        let parts = statuses.iter().chain(answers.map(|it| &it.digest));
+        let parts = Vec::from_iter(parts.map(String::as_bytes));
+        (!parts.is_empty()).then(|| digest_of(parts))
+    }
+
     /// Returns whether the run has received any answer.
     #[must_use]
     pub fn has_answers(&self) -> bool {
@@ -189,18 +192,27 @@ impl Run {
             return object;
         };
         let metadata = fields.remove("metadata").unwrap_or_default();
-        let mut status = fields.remove("status").unwrap_or_default();
-        if let Value::Object(fields) = &mut status {
-            fields.retain(|name, _| !matches!(&**name, "conditions" | "observedGeneration"));
-        }
-        // A machine reports its progress in the status.
-        let status = (status.as_object())
-            .filter(|fields| !fields.is_empty() && self.role() != Some(Role::Node));
+        fields.remove("status");
         // The trigger of a leaf does not cover the content.
         let content = self
             .is_leaf()
             .then(|| (member.content.bytes(), metadata.get("labels")));
-        json!([object, status, content])
+        json!([object, self.steady_status(member), content])
+    }
+
+    /// Returns the handlers' fields of a status, if it has any.
+    fn steady_status(&self, member: &RunMember) -> Option<Value> {
+        #[derive(serde::Deserialize)]
+        struct Object {
+            status: serde_json::Map<String, Value>,
+        }
+        // A machine reports its progress in the status.
+        if self.role() == Some(Role::Node) {
+            return None;
+        }
+        let Object { mut status } = member.object.read().ok()?;
+        status.retain(|name, _| !matches!(&**name, "conditions" | "observedGeneration"));
+        (!status.is_empty()).then(|| status.into())
     }
 
     /// Treats the placeholder in what a leaf has inherited as the host's own, because an earlier entry may have received it.
@@ -232,14 +244,15 @@ impl Run {
         plan: &Plan,
         results: &mut [RequestResult],
     ) -> Option<Step> {
-        if !self.configurator.capabilities.allows_http() {
-            return None;
+        let allows_http = self.configurator.capabilities.allows_http();
+        if allows_http {
+            self.outside.links.learn(plan, results);
         }
-        self.outside.links.learn(plan, results);
         let mut skipped = None;
         for (step, result) in plan.steps.iter().zip(&*results) {
             let (operation, response) = (&step.request.operation, result.http_response.as_ref());
-            let is_definite = result.error.is_none() && !is_lost(Ok(response), None);
+            let is_definite =
+                (result.error.is_none() || response.is_some()) && !is_lost(Ok(response), None);
             let shows_state = response.is_none_or(|http| http.status < 300 || http.status == 404);
             let answer = Answer {
                 digest: digest_of_result(result),
@@ -247,11 +260,16 @@ impl Run {
                 is_open: matches!(operation, Operation::Http(_))
                     && !is_repeatable(operation)
                     && !is_definite,
+                has_found: has_found(result),
             };
             let outside = &mut self.outside;
             (outside.answers).insert((self.position, result.request_name.clone()), answer);
-            outside.attempt.has_doubt |=
-                !is_repeatable(operation) && response.is_some_and(|http| http.status >= 500);
+            // A pause for a quota keeps the reads, which could otherwise use up each new quota.
+            if result.error.is_some()
+                && response.is_some_and(|http| http.status >= 500 || !is_throttled(http))
+            {
+                (outside.attempt.has_doubt, outside.lost_in) = (true, Some(self.position));
+            }
             outside.attempt.is_throttled |= response.is_some_and(is_throttled);
             if outside.attempt.skipped.contains(&result.request_name)
                 && plan::is_uncaught(step, result)
@@ -262,18 +280,21 @@ impl Run {
                     .map(|fault| Failure::of_request(&result.request_name, fault));
             }
         }
-        plan::record_successes(plan, results, &mut self.successes);
+        if allows_http {
+            plan::record_successes(plan, results, &mut self.successes);
+        }
         skipped.map(|failure| self.skip_cleanup(failure))
     }
 
     /// Remembers the members of a set, which the next phase receives.
     pub(super) fn learn_members(&mut self, members: &[(String, ResultEntry)]) {
-        if self.configurator.capabilities.allows_http() && self.has_phases_left() {
+        if self.has_phases_left() {
             for result in members.iter().flat_map(|(_, entry)| results_in(entry)) {
                 let answer = Answer {
                     digest: digest_of_result(result),
                     is_look_up: false,
                     is_open: false,
+                    has_found: has_found(result),
                 };
                 (self.outside.answers).insert((self.position, result.request_name.clone()), answer);
             }
@@ -313,6 +334,7 @@ impl Run {
     pub fn skip_phases(&mut self) -> Step {
         self.abort_rounds();
         self.outside.attempt = Attempt::default();
+        self.grouped.clear();
         self.position = self.phases().len();
         self.enter()
     }
@@ -348,12 +370,9 @@ impl Run {
         }
     }
 
-    /// Ends an attempt that has not failed, and keeps only the writes that no server has answered with an error.
+    /// Ends an attempt that has not failed, and keeps only its writes.
     pub(super) fn keep_only_writes(&mut self) {
-        self.successes.retain(|_, (operation, result)| {
-            is_write(operation)
-                && (result.http_response.as_ref()).is_none_or(|http| http.status < 400)
-        });
+        self.successes.retain(|_, (operation, _)| is_write(operation));
         let (outside, position) = (&mut self.outside, self.position);
         outside.answers.retain(|(phase, _), _| *phase < position);
         (outside.attempt, outside.kept_reads) = (Attempt::default(), 0);
@@ -404,7 +423,7 @@ impl Run {
         self.outside.wait = CleanupWait::default();
     }
 
-    /// Returns to the root phase if a write may have happened, and an earlier phase has made the look-up.
+    /// Returns to the root phase if a write was refused or may have happened, and an earlier phase has made the look-up.
     pub(super) fn look_again(&mut self) {
         let answers = &mut self.outside.answers;
         if self.outside.lost_in != Some(self.position)
@@ -419,6 +438,7 @@ impl Run {
         (self.effects.statuses, self.taken_statuses) = (Vec::new(), 0);
         (self.set, self.reads) = (SetProgress::None, super::names::Reads::default());
         self.applied.clear();
+        self.grouped.clear();
     }
 
     /// Returns the size of the answers that the run keeps for its other phases.
@@ -441,6 +461,14 @@ fn results_in(entry: &ResultEntry) -> &[RequestResult] {
     match entry {
         ResultEntry::One(result) => std::slice::from_ref(result),
         ResultEntry::Group(results) => results,
+    }
+}
+
+fn has_found(result: &RequestResult) -> bool {
+    match (&result.http_response, &result.error) {
+        (Some(response), _) => response.status != 404,
+        (None, Some(fault)) => fault.kind != FaultKind::ResourceNotFound,
+        (None, None) => !result.query_objects.is_empty(),
     }
 }
 

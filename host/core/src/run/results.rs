@@ -14,7 +14,7 @@ use crate::time::Timestamp;
 impl Run {
     /// Continues with the results of the requests. `results` holds one result for each request, in order.
     pub fn on_results(&mut self, mut results: Vec<RequestResult>, now: Timestamp) -> Step {
-        let Some(plan) = self.plan.take() else {
+        let Some(mut plan) = self.plan.take() else {
             let fault = Fault::new(
                 FaultKind::ResourceGeneric,
                 "the run received results without pending requests; report this bug",
@@ -42,6 +42,7 @@ impl Run {
         }
         // The next leaf (a handler in a machine's tree) sees errors caught here.
         let is_last = self.leaf.is_none() && self.position + 1 >= self.phases().len();
+        let grouped = self.grouped_failures(&mut plan, &results);
         let mut concluded = plan::conclude(&plan, results, is_last, self.is_batch());
         self.park_whole_batch(&mut concluded);
         let concluded = self.confine_failures(&plan, concluded);
@@ -77,6 +78,7 @@ impl Run {
         if let Some(until) = self.outside.wait.until.take() {
             return self.wait_until(until, now);
         }
+        self.grouped.extend(grouped);
         for (_, request) in output::apply_requests(&plan) {
             let phase = self.phase().to_owned();
             self.applied.insert(output::apply_target(request), phase);

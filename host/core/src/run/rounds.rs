@@ -35,6 +35,12 @@ impl Run {
             .map_or(self.pipeline.is_some(), |rounds| !rounds.is_writing)
     }
 
+    /// Returns whether the next call repeats a suspended one.
+    #[must_use]
+    pub const fn is_suspended(&self) -> bool {
+        self.rounds.is_some()
+    }
+
     /// Adds the answers of all rounds to an input. Nothing else changes, so the handler repeats its path up to the suspension.
     pub(super) fn add_answers(&self, input: &mut HandlerInput) {
         if let Some(rounds) = &self.rounds {

@@ -1,14 +1,17 @@
 //! Implements `wasi:random` with deterministic random numbers, derived from the call's key or from the seed in its input.
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use configurator_core::backoff::mix;
 use configurator_core::handler::HandlerInput;
 
 use super::bindings::wasi::random::{insecure, insecure_seed, random};
 use super::keystream::Keystream;
+use crate::digest::Digest;
 use crate::features::Features;
 use crate::origin;
+use crate::salts::Salts;
 use crate::shares::CallMeter;
 use crate::state::CallState;
 
@@ -33,8 +36,30 @@ pub(crate) struct Random {
     fresh: Option<Keystream>,
     /// True until the guest marks the end of that seeding.
     is_seeding: bool,
+    /// `None` if the call has plain numbers.
+    salted: Option<Salted>,
     pub(super) has_drawn_securely: bool,
     meter: Arc<CallMeter>,
+}
+
+/// The generator of the draws that have a salt.
+struct Salted {
+    salts: Arc<Mutex<Salts>>,
+    key: [u8; 32],
+    /// The number of draws of each length.
+    counts: BTreeMap<usize, u64>,
+}
+
+impl Salted {
+    /// Counts a draw. Returns its own key, if it has a salt.
+    fn next_key(&mut self, length: usize) -> Option<[u8; 32]> {
+        let count = self.counts.entry(length).or_default();
+        *count += 1;
+        let mut salts = self.salts.lock().unwrap_or_else(PoisonError::into_inner);
+        let salt = salts.of_draw(length, *count)?;
+        let parts = [&self.key[..], &count.to_le_bytes(), salt.as_bytes()];
+        Some(*Digest::of(&parts.concat()).bytes())
+    }
 }
 
 impl Random {
@@ -49,7 +74,15 @@ impl Random {
             Some(_) => keys.fresh,
             None => origin::predictable_key(input),
         };
+        let recorded = || Some(Arc::new(Mutex::new(origin::salts_in(input)?)));
+        let salted = meter.salts().or_else(recorded).map(|salts| Salted {
+            salts,
+            key: (fresh.or(secret))
+                .unwrap_or_else(|| *Digest::of(&input.context.seed.to_le_bytes()).bytes()),
+            counts: BTreeMap::new(),
+        });
         Self {
+            salted,
             state: input.context.seed,
             secure: secret.map(Keystream::new),
             fresh: fresh.map(Keystream::new),
@@ -82,14 +115,19 @@ impl Random {
         if !self.is_seeding {
             self.meter.note_draw();
         }
+        let failed = |_| wasmtime::Error::msg("the host cannot generate random bytes");
+        // A salted draw also advances these generators, so that the insecure numbers stay the same.
         let fresh = self.fresh.as_mut().filter(|_| !self.is_seeding);
-        let Some(secure) = fresh.or(self.secure.as_mut()) else {
-            self.fill(zeros);
-            return Ok(());
-        };
-        secure
-            .fill(zeros)
-            .map_err(|_| wasmtime::Error::msg("the host cannot generate random bytes"))
+        match fresh.or(self.secure.as_mut()) {
+            Some(secure) => secure.fill(zeros).map_err(failed)?,
+            None => self.fill(zeros),
+        }
+        let salted = self.salted.as_mut().filter(|_| !self.is_seeding);
+        if let Some(key) = salted.and_then(|salted| salted.next_key(zeros.len())) {
+            zeros.fill(0);
+            Keystream::new(key).fill(zeros).map_err(failed)?;
+        }
+        Ok(())
     }
 }
 

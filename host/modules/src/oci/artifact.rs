@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use configurator_guest::digest::Digest;
 use oci_client::manifest::{OCI_IMAGE_MEDIA_TYPE, OciDescriptor, OciImageManifest};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::super::MAX_MODULE_SIZE;
 use super::client::RegistryError;
+use super::source::PullRecord;
 
 /// The media type of a Wasm artifact's configuration.
 const CONFIG: &str = "application/vnd.wasm.config.v0+json";
@@ -43,7 +44,36 @@ pub struct ArtifactMetadata {
 #[derive(Debug, Clone)]
 pub struct Artifact {
     text: Vec<u8>,
+    /// The index around the manifest, if the reference names that.
+    index: Option<Vec<u8>>,
     layer: OciDescriptor,
+}
+
+/// The part of an index that names its manifests.
+#[derive(Deserialize)]
+struct Index {
+    manifests: Vec<OciDescriptor>,
+}
+
+/// Returns the digest of the only artifact in an index, or `None` if the text is no index.
+///
+/// # Errors
+/// Fails if the index has several artifacts, or none.
+pub(super) fn only_manifest(text: &[u8]) -> Result<Option<String>, RegistryError> {
+    let Ok(Index { mut manifests }) = serde_json::from_slice(text) else {
+        return Ok(None);
+    };
+    // Docker adds attestations to an index.
+    manifests.retain(|it| {
+        !(it.annotations.as_ref()).is_some_and(|all| all.contains_key("vnd.docker.reference.type"))
+    });
+    match &*manifests {
+        [only] if only.digest.parse::<Digest>().is_ok() => Ok(Some(only.digest.clone())),
+        all => Err(RegistryError::Refused(format!(
+            "it is an index of {} artifacts, and a module is one; name the module by its own tag or digest",
+            all.len()
+        ))),
+    }
 }
 
 #[derive(Serialize)]
@@ -106,7 +136,7 @@ impl Artifact {
             ..OciImageManifest::default()
         };
         let text = serde_json::to_vec(&manifest).unwrap_or_default();
-        (Self { text, layer }, config)
+        (Self { text, index: None, layer }, config)
     }
 
     /// Reads a manifest.
@@ -142,7 +172,32 @@ impl Artifact {
             urls: None,
             ..layer.clone()
         };
-        Ok(Self { text, layer })
+        Ok(Self { text, index: None, layer })
+    }
+
+    /// Adds the index through which the reference leads to the manifest.
+    ///
+    /// # Errors
+    /// Fails unless the index names exactly this manifest.
+    pub(super) fn within(self, index: Option<Vec<u8>>) -> Result<Self, RegistryError> {
+        match &index {
+            Some(index) if only_manifest(index)? != Some(self.digest()) => {
+                Err(RegistryError::Malformed(
+                    "the registry returned another manifest than its index names".to_owned(),
+                ))
+            }
+            _ => Ok(Self { index, ..self }),
+        }
+    }
+
+    /// Reads the artifact of an earlier pull.
+    pub(super) fn of_record(pulled: &PullRecord) -> Option<Self> {
+        let artifact = Self::read(pulled.manifest.clone().into_bytes()).ok()?;
+        (artifact.within(pulled.index.clone().map(String::into_bytes))).ok()
+    }
+
+    pub(super) fn index(&self) -> Option<&[u8]> {
+        self.index.as_deref()
     }
 
     /// Returns the bytes of the manifest.
@@ -151,10 +206,10 @@ impl Artifact {
         &self.text
     }
 
-    /// Returns the digest of the manifest. References pin this digest, and signatures cover it.
+    /// Returns the digest of the manifest, or of its index. References pin this digest, and signatures cover it.
     #[must_use]
     pub fn digest(&self) -> String {
-        Digest::of(&self.text).to_string()
+        Digest::of(self.index().unwrap_or(&self.text)).to_string()
     }
 
     /// Returns the digest of the component, which `spec.module.digest` pins.

@@ -10,6 +10,7 @@ pub(super) enum Challenge {
     Token {
         realm: String,
         service: Option<String>,
+        scope: Option<String>,
     },
     /// A username and password.
     Password,
@@ -31,8 +32,8 @@ pub(super) fn challenges(headers: &HeaderMap) -> Vec<Challenge> {
             } else if challenge.scheme.eq_ignore_ascii_case("bearer")
                 && let Some(realm) = parameter("realm")
             {
-                let service = parameter("service");
-                found.push(Challenge::Token { realm, service });
+                let (service, scope) = (parameter("service"), parameter("scope"));
+                found.push(Challenge::Token { realm, service, scope });
             }
         }
     }
@@ -56,11 +57,11 @@ mod tests {
         check_challenge(r#"Basic realm="tests""#, expect!["[Password]"]);
         check_challenge(
             r#"bearer realm="https://a/token",service="a, b",scope="c""#,
-            expect![[r#"[Token { realm: "https://a/token", service: Some("a, b") }]"#]],
+            expect![[r#"[Token { realm: "https://a/token", service: Some("a, b"), scope: Some("c") }]"#]],
         );
         check_challenge(
             r#"Bearer realm="https://a/token", Basic realm="b""#,
-            expect![[r#"[Token { realm: "https://a/token", service: None }, Password]"#]],
+            expect![[r#"[Token { realm: "https://a/token", service: None, scope: None }, Password]"#]],
         );
         for invalid in ["", "Bearer", r#"Bearer realm="#, "Digest nonce=x", "\"\""] {
             check_challenge(invalid, expect!["[]"]);

@@ -19,7 +19,7 @@ use reqwest::header::{ACCEPT, HeaderMap, HeaderValue};
 use reqwest::{Method, Url};
 
 use super::access::Access;
-use super::artifact::{Artifact, ArtifactMetadata, describe_position, descriptor};
+use super::artifact::{Artifact, ArtifactMetadata, describe_position, descriptor, only_manifest};
 use super::authority::CaCertificates;
 use super::login::Login;
 use super::signature::{
@@ -183,8 +183,14 @@ impl Registry {
     /// # Errors
     /// See [`RegistryError`]. Also fails if the artifact is not a module.
     pub async fn artifact(&self) -> Result<Artifact, RegistryError> {
-        let text = self.manifest(&self.reference, &MANIFESTS).await?;
-        let artifact = Artifact::read(text)?;
+        let text = (self.manifest(&self.reference, &[MANIFESTS, INDEXES].concat())).await?;
+        let artifact = match only_manifest(&text)? {
+            None => Artifact::read(text)?,
+            Some(digest) => {
+                let inner = self.reference.clone_with_digest(digest);
+                Artifact::read(self.manifest(&inner, &MANIFESTS).await?)?.within(Some(text))?
+            }
+        };
         match self.reference.digest() {
             Some(pinned) if pinned != artifact.digest() => Err(RegistryError::Malformed(format!(
                 "the registry returned the manifest {}, which is not the requested one",

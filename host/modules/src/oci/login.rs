@@ -104,13 +104,12 @@ impl Login {
             let (line, column) = (error.line(), error.column());
             LoginError::Malformed(format!("unexpected input at line {line}, column {column}"))
         })?;
-        let mut best: Option<(usize, &Entry)> = None;
+        let mut best: Option<((usize, bool), &Entry)> = None;
         for (key, entry) in &configuration.auths {
             let scope = normalize_key(key);
-            if covers(&scope, registry, repository)
-                && best.is_none_or(|(length, _)| length < scope.len())
-            {
-                best = Some((scope.len(), entry));
+            let rank = (scope.split_once('/').map_or(0, |it| it.1.len()), !scope.contains('*'));
+            if covers(&scope, registry, repository) && best.is_none_or(|(best, _)| best < rank) {
+                best = Some((rank, entry));
             }
         }
         if let Some(login) = best.map(|(_, entry)| login(entry)).transpose()?.flatten() {
@@ -162,9 +161,14 @@ fn normalize_key(key: &str) -> String {
 }
 
 fn covers(scope: &str, registry: &str, repository: &str) -> bool {
-    let full_name = format!("{registry}/{repository}");
-    let rest = full_name.strip_prefix(scope);
-    !scope.is_empty() && rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+    let (host, path) = scope.split_once('/').unwrap_or((scope, ""));
+    let (patterns, labels) = (host.split(['.', ':']), registry.split(['.', ':']));
+    // As in the kubelet, a `*` matches within one label of the host.
+    let is_host = patterns.clone().count() == labels.clone().count()
+        && host.split_once(':').map(|it| it.1) == registry.split_once(':').map(|it| it.1)
+        && (patterns.zip(labels)).all(|(pattern, label)| configurator_core::glob::matches(pattern, label));
+    let rest = repository.strip_prefix(path);
+    is_host && (path.is_empty() || rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/')))
 }
 
 fn login(entry: &Entry) -> Result<Option<Login>, LoginError> {
@@ -218,6 +222,15 @@ mod tests {
         check(text, "ghcr.io/team/a", expect!["me a:b"]);
         check(text, "ghcr.io.evil.com/team/a", expect!["no login"]);
         check(text, "evil.com/ghcr.io", expect!["no login"]);
+    }
+
+    #[test]
+    fn a_star_matches_within_one_label_of_the_host() {
+        let text = r#"{"auths": {"*.example.com": {"auth": "bWU6YTpi"}}}"#;
+        check(text, "eu.example.com/a", expect!["me a:b"]);
+        for other in ["example.com/a", "a.b.example.com/a", "eu.example.com:5000/a"] {
+            check(text, other, expect!["no login"]);
+        }
     }
 
     #[test]

@@ -43,7 +43,7 @@ const CODES: [&str; 15] = [
 
 /// Converts an unsuccessful response to an error. The body goes only to the debug log, because authors of Configurators see error messages
 /// and also choose which server the host contacts.
-pub(super) async fn refusal(response: Response) -> RegistryError {
+pub(super) async fn refusal(response: Response, is_foreign: bool) -> RegistryError {
     let code = response.status();
     let host = authority(response.url());
     let text = match receive(response, MAX_REFUSAL, |_| ()).await {
@@ -56,7 +56,17 @@ pub(super) async fn refusal(response: Response) -> RegistryError {
         response = ?shortened(&String::from_utf8_lossy(&text)),
         "a registry or its token server refused a request"
     );
-    classify(code, &text)
+    // The target of a redirect gets no login. Unless it is a registry too, it knows nothing about artifacts either.
+    let is_registry = serde_json::from_slice::<Envelope>(&text).is_ok();
+    match code {
+        StatusCode::FORBIDDEN | StatusCode::NOT_FOUND if is_foreign && !is_registry => {
+            RegistryError::Refused(format!(
+                "the registry redirects to a server that responds with {}; check the registry's storage, and any proxy on the way",
+                code.as_u16()
+            ))
+        }
+        _ => classify(code, &text),
+    }
 }
 
 fn classify(code: StatusCode, text: &[u8]) -> RegistryError {

@@ -49,8 +49,11 @@ pub struct Registries {
 
 /// The cached record of a pull, which lets the host find the module without the registry.
 #[derive(Serialize, Deserialize)]
-struct PullRecord {
-    manifest: String,
+pub(super) struct PullRecord {
+    pub(super) manifest: String,
+    /// The index around the manifest, if the reference names that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) index: Option<String>,
     signatures: Vec<Signature>,
 }
 
@@ -178,7 +181,7 @@ impl Registries {
             let signers = policy.signers();
             if !signers.is_empty() && !is_signed(&digest, signatures, signers) {
                 return Err(policy.unsigned(match signatures.len() {
-                    0 => format!("the manifest {digest} has no signature"),
+                    0 => format!("the manifest {digest} has no signature in its own repository"),
                     count => format!(
                         "no signature of the manifest {digest} matches a signer ({count} checked)"
                     ),
@@ -214,6 +217,7 @@ impl Registries {
         };
         let pulled = PullRecord {
             manifest: String::from_utf8_lossy(artifact.text()).into_owned(),
+            index: (artifact.index()).map(|index| String::from_utf8_lossy(index).into_owned()),
             signatures,
         };
         Ok((artifact, pulled, bytes))
@@ -253,7 +257,7 @@ impl Registries {
         policies: &ModulePolicies,
     ) -> Option<ModuleBytes> {
         let pulled = self.record(name).await?;
-        let artifact = Artifact::read(pulled.manifest.into_bytes()).ok()?;
+        let artifact = Artifact::of_record(&pulled)?;
         if !pinned.matches(&artifact) {
             return None;
         }
@@ -482,6 +486,7 @@ mod tests {
         let (artifact, _) = Artifact::build(b"component", &ArtifactMetadata::default());
         let pulled = PullRecord {
             manifest: String::from_utf8(artifact.text().to_vec()).unwrap(),
+            index: None,
             signatures: Vec::new(),
         };
         let copies = Arc::new(copies);

@@ -189,18 +189,21 @@ impl Transport {
                 response = sent.await?;
             }
         }
+        // The response to a HEAD has no body that could show a registry.
+        let is_foreign =
+            response.url().origin() != self.base.origin() && response.content_length() != Some(0);
         match response.status().is_success() {
             true => Ok(response),
-            false => Err(self.on_refusal(response).await),
+            false => Err(self.on_refusal(response, is_foreign).await),
         }
     }
 
     /// Converts an unsuccessful response to an error, and records its `Retry-After`.
-    async fn on_refusal(&self, response: Response) -> RegistryError {
+    async fn on_refusal(&self, response: Response, is_foreign: bool) -> RegistryError {
         let is_busy = matches!(response.status().as_u16(), 429 | 503);
         let header = response.headers().get(RETRY_AFTER).filter(|_| is_busy);
         let seconds = header.and_then(|header| header.to_str().ok()?.parse::<u64>().ok());
-        let error = refusal(response).await;
+        let error = refusal(response, is_foreign).await;
         if let Some(seconds) = seconds {
             let until = Instant::now() + Duration::from_secs(seconds).min(DEFAULT_MAX_RETRY_AFTER);
             self.access
@@ -351,8 +354,8 @@ impl Transport {
         }
         for challenge in challenges(response.headers()) {
             match (challenge, self.login.credentials()) {
-                (Challenge::Token { realm, service }, _) => {
-                    let token = self.token(&realm, service.as_deref(), permission);
+                (Challenge::Token { realm, service, scope }, _) => {
+                    let token = self.token(&realm, service.as_deref(), scope.as_deref(), permission);
                     return token.await.map(Some);
                 }
                 (Challenge::Password, Credentials::User { name, password }) => {
@@ -371,13 +374,18 @@ impl Transport {
         &self,
         realm: &str,
         service: Option<&str>,
+        challenged: Option<&str>,
         permission: Permission,
     ) -> Result<HeaderValue, RegistryError> {
         let invalid =
             || RegistryError::Malformed("the registry names an invalid token server".to_owned());
         let mut url = Url::parse(realm).map_err(|_| invalid())?;
         let client = self.client(&url)?;
-        let scope = format!("repository:{}:{}", self.repository, permission.actions());
+        // A proxy can know the repository by another name. The actions stay those that the client needs.
+        let named = challenged.and_then(|scope| scope.split(' ').next()?.rsplit_once(':'));
+        let own = format!("repository:{}", self.repository);
+        let resource = named.map_or(own.as_str(), |(resource, _)| resource);
+        let scope = format!("{resource}:{}", permission.actions());
         let mut parameters = vec![("scope", scope.as_str())];
         parameters.extend(service.map(|service| ("service", service)));
         let request = match self.login.credentials() {
@@ -425,15 +433,15 @@ impl Transport {
                         .to_owned(),
                 ));
             }
-            _ => return Err(self.on_refusal(response).await),
+            _ => return Err(self.on_refusal(response, false).await),
         }
         let text = read(response, MAX_TOKEN).await?;
         // Never show the response, because it may contain a token.
         let malformed =
             || RegistryError::Malformed("the registry's token server returned no token".to_owned());
         let token: Token = serde_json::from_slice(&text).map_err(|_| malformed())?;
-        let token = token.token.or(token.access_token);
-        let token = token.filter(|token| !token.is_empty());
+        let mut tokens = token.token.into_iter().chain(token.access_token);
+        let token = tokens.find(|token| !token.is_empty());
         sensitive_header(&format!("Bearer {}", token.ok_or_else(malformed)?))
     }
 }

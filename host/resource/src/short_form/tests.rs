@@ -32,7 +32,7 @@ fn the_short_form_has_the_safe_defaults() {
             "sets": {},
             "cache": {"reads": true, "dependencies": true},
             "deletion": {"by": "Finalizer", "sets": "Keep"},
-            "endpoints": [{"name": "dns", "idempotencyKeys": "Ignored"}],
+            "endpoints": [{"name": "dns"}],
             "capabilities": {"kubernetes": [
                 {"apiGroups": ["networking.k8s.io"], "resources": ["ingresses"], "namespaces": ["SameAsObject"], "verbs": ["apply", "delete", "get", "list", "watch"]},
                 {"apiGroups": [""], "resources": ["secrets"], "namespaces": ["SameAsObject"], "names": ["team"], "verbs": ["get"]},

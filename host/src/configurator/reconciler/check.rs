@@ -15,7 +15,7 @@ use super::load::check_memory;
 use super::policy::check_policy;
 use super::quotas::check_configurators;
 use super::remaining_sets::check_sets;
-use crate::configurator::status::Refusal;
+use crate::configurator::status::{Refusal, durability};
 use crate::declaration::{self, FlowSet};
 use crate::host_context::HostContext;
 use crate::parameters::SourcedParameters;
@@ -48,6 +48,7 @@ pub(super) async fn check(
         .map_err(|error| Refusal::new(Reason::Invalid, error.to_string()))?;
     configurator.retry.max_retry_after = host.settings.max_retry_after;
     configurator.limits.status_size = host.settings.max_status_size;
+    configurator.lacks_store = durability::lacks_store(host.volatile, &resource.spec);
     let policy = host.tenancy.policies.wait_for(&key.namespace).await;
     check_policy(&policy, &mut configurator, resource)?;
     check_configurators(host, &policy, resource).await?;

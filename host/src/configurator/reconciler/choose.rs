@@ -53,7 +53,7 @@ impl Choice {
             Start::Unrehearsed => Some(Refusal::temporary(
                 Reason::PredecessorMissing,
                 format!(
-                    "the revision {name} cannot be rehearsed, because the stable one cannot run beside it: it lacks a handler or a capability of this spec, or its parameters are not stored. Check it with `configurator plan -f FILE`. To give it to all objects at once, run `configurator rollout approve {key} {}`",
+                    "the revision {name} cannot start gradually, because the stable one cannot run beside it: it lacks a handler or a capability of this spec, or its parameters are not stored. Check it with `configurator plan -f FILE`. To give it to all objects at once, run `configurator rollout approve {key} {}`",
                     self.rollout.approval()
                 ),
             )),
@@ -138,12 +138,11 @@ impl Reconciler {
             }
             Some(_) => Stable::Other,
         };
+        let is_approved = spec.approved == Some(rollout.approval());
         let strategy = match &spec.rehearse {
             _ if !canary::is_gradual(declared) => Strategy::AtOnce,
-            None => Strategy::Canary,
-            Some(_) => Strategy::Rehearsed {
-                is_approved: spec.approved == Some(rollout.approval()),
-            },
+            None => Strategy::Canary { is_approved },
+            Some(_) => Strategy::Rehearsed { is_approved },
         };
         let mut rejections = self
             .observed

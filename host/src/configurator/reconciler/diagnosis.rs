@@ -1,7 +1,6 @@
-//! Gathers the facts that only the status needs. None of them decides what runs.
+//! Gathers the facts that the status needs. None of them decides what runs.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use configurator_modules::SourceError;
 use configurator_resource::Configurator;
@@ -20,10 +19,8 @@ use crate::host_context::HostContext;
 use crate::telemetry::report::reason::Reason;
 use crate::tenancy::permissions::{PermissionVerdict, review_refused};
 use crate::watching::mailbox::take_output;
-use crate::webhooks::{Webhooks, scale};
-
-/// The interval at which the host checks whether a kind has gained or lost the subresource `scale`.
-const SCALE_INTERVAL: Duration = Duration::from_mins(5);
+use crate::webhooks::Webhooks;
+use crate::webhooks::scale_cover::{CustomValidator, ScaleCover};
 
 pub(super) struct Diagnosis {
     key_risk: watch::Receiver<Option<(&'static str, String)>>,
@@ -35,9 +32,9 @@ pub(super) struct Diagnosis {
     /// Follows the source of the running generation while the host refuses a newer one. It ends when `source_error` changes.
     probe: Option<BoxFuture<'static, Option<String>>>,
     source_error: Option<String>,
-    /// Follows the watched kind while `scale` could bypass the validator. It ends when `is_scalable` changes.
-    scale_probe: Option<BoxFuture<'static, bool>>,
-    is_scalable: bool,
+    /// Ends when the cover of `scale` changes.
+    scale_probe: Option<BoxFuture<'static, ScaleCover>>,
+    pub(super) scale: (ScaleCover, Option<CustomValidator>),
 }
 
 /// The generation that the host loaded last.
@@ -61,32 +58,21 @@ impl Diagnosis {
             probe: None,
             source_error: None,
             scale_probe: None,
-            is_scalable: false,
+            scale: Default::default(),
         }
     }
 
     /// Returns the warning that `scale` bypasses the validator, and keeps it up to date.
-    fn follow_scale(&mut self, host: &Arc<HostContext>) -> Option<&'static str> {
-        let spec = &self.running.as_ref()?.resource.spec;
-        let warning = spec.webhooks.as_ref()?.scale_warning()?;
-        let (host, kind, known) = (
-            host.clone(),
-            spec.watch.group_version_kind()?,
-            self.is_scalable,
-        );
-        let probing = async move {
-            while scale::is_served(&host.client, &kind.group, &kind.kind)
-                .await
-                .unwrap_or(known)
-                == known
-            {
-                host.clock.sleep(SCALE_INTERVAL).await;
-            }
-            !known
-        };
-        self.scale_probe
-            .get_or_insert_with(|| in_background(probing.boxed()));
-        known.then_some(warning)
+    fn follow_scale(&mut self, host: &Arc<HostContext>) -> Option<String> {
+        let (cover, validator) = self.scale.clone();
+        if let (None, Some(validator)) = (&self.scale_probe, validator) {
+            let probing = validator.changed(host.clone(), cover.clone());
+            self.scale_probe = Some(in_background(probing.boxed()));
+        }
+        match cover {
+            ScaleCover::Bypassed(warning) => Some(warning),
+            ScaleCover::Needless | ScaleCover::Implied => None,
+        }
     }
 
     /// Waits until a fact changes.
@@ -96,7 +82,7 @@ impl Diagnosis {
             Ok(()) = self.key_risk.changed() => {}
             verdict = take_output(&mut self.review) => self.verdict = verdict,
             error = take_output(&mut self.probe) => self.source_error = error,
-            is_scalable = take_output(&mut self.scale_probe) => self.is_scalable = is_scalable,
+            cover = take_output(&mut self.scale_probe) => self.scale.0 = cover,
         }
     }
 }
@@ -122,7 +108,7 @@ impl Reconciler {
                     .clone()
                     .filter(|_| loaded.fallback_reason.is_none()),
             }),
-            is_scalable: self.inputs.diagnosis.is_scalable,
+            scale: loaded.scale.clone(),
             ..Diagnosis::new(&self.host)
         };
         self.find_overrides(&loaded.configurator);
@@ -178,7 +164,7 @@ impl Reconciler {
         let overrides = diagnosis
             .overrides
             .clone()
-            .with_bypass(bypass)
+            .with_bypass(bypass.as_deref())
             .with_commands(newest, previous.map(|_| observed.is_suspended));
         observed.overridden = overrides.condition();
         observed

@@ -35,6 +35,7 @@ use crate::rollout::pinned_modules::PinnedModules;
 use crate::telemetry::observer::Notice;
 use crate::telemetry::report::reason::Reason;
 use crate::tenancy::namespaces::SelectedNamespaces;
+use crate::webhooks::scale_cover::{CustomValidator, ScaleCover};
 use crate::worker::related::RelatedWatch;
 
 /// A Configurator that can run.
@@ -55,6 +56,7 @@ pub(super) struct LoadedConfigurator {
     pub(super) admitted_by: ModulePolicies,
     pub(super) resource: ApiResource,
     pub(super) watched: WatchedResource,
+    pub(super) scale: (ScaleCover, Option<CustomValidator>),
     pub(super) related: Vec<RelatedWatch>,
     /// The namespaces that `spec.watch.namespaceSelector` selects. `None` means all namespaces.
     pub(super) namespaces: Option<SelectedNamespaces>,
@@ -161,6 +163,11 @@ pub(super) async fn load(
     check_objects(host, &policy, declared, &configurator, &resource).await?;
     check_state(&host.client, &configurator, &resource).await?;
     super::webhooks::prepare(host, &policy, declared, &configurator, &watched, &module).await?;
+    let scale = ScaleCover::of(&host.client, &declared.spec, &configurator, &watched).await;
+    let scale = scale.map_err(|error| {
+        let error = configurator_cluster::objects::describe_error(&error);
+        Refusal::temporary(Reason::CheckFailed, format!("spec.webhooks.validate: {error}"))
+    })?;
     let is_loaded = |text: &ModuleBytes| {
         text.digest() == module.digest()
             || configurator
@@ -189,6 +196,7 @@ pub(super) async fn load(
         configurator,
         module,
         watched,
+        scale,
         related,
         namespaces,
         parameters: parameters.map(|parameters| parameters.watch(&client, host.seed)),

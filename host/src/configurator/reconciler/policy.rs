@@ -15,7 +15,10 @@ pub(super) fn check_policy(
 ) -> Result<(), Refusal> {
     let denied = |message: String| Refusal::denied(Reason::PolicyDenied, message);
     if let Some(reason) = &policy.denied {
-        return Err(denied(reason.clone()));
+        return Err(Refusal {
+            is_doubt: policy.is_unknown,
+            ..denied(reason.clone())
+        });
     }
     configurator.service_account = policy
         .account_of(resource)

@@ -336,8 +336,7 @@ impl Reconciler {
         self.permissions.stop();
         self.reporter.publish(ReconcilerReport {
             is_bootstrapped: true,
-            is_settled: false,
-            has_stalled_poll: false,
+            ..ReconcilerReport::default()
         });
         self.status_reporter.remove_host_entry().await;
         if !has_own_finalizer(resource) {

@@ -297,7 +297,7 @@ impl Reconciler {
             self.reporter.publish(ReconcilerReport {
                 is_bootstrapped: true,
                 is_settled: true,
-                has_stalled_poll: false,
+                ..ReconcilerReport::default()
             });
         }
     }

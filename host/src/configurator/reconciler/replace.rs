@@ -257,6 +257,7 @@ impl Reconciler {
             series: self.series.clone(),
         });
         self.observed.is_suspended = configurator.suspend;
+        self.observed.lacks_store = configurator.lacks_store;
         self.observed.claims_every_object = declared.spec.deletion.every_object;
         self.observed.report = WorkerReport::default();
         if self.host.settings.unreviewed.as_ref() != Some(&configurator.key) {

@@ -28,6 +28,7 @@ use crate::webhooks::handlers::{Hook, REVIEW_BYTES, WebhookHandlers};
 use crate::webhooks::reads::Reads;
 use crate::webhooks::registration::Registration;
 use crate::webhooks::registry::Entry;
+use crate::webhooks::scale_cover::ScaleCover;
 use crate::webhooks::{Webhooks, failures, scale};
 
 /// Checks that the host may serve the webhooks, and registers a conversion.
@@ -244,6 +245,7 @@ impl Reconciler {
                 configurator: with_parameters_of(stable, &loaded.configurator),
                 watched: loaded.watched.clone(),
                 needs_random_key: self.host.handlers.random_keys.apply_to(&module),
+                implies_scale: loaded.scale.0 == ScaleCover::Implied,
                 module,
                 guest: self.host.handlers.guest.clone(),
                 clock: self.host.clock.clone(),
@@ -367,8 +369,14 @@ impl Reconciler {
         }
     }
 
-    /// Follows the stable module.
+    /// Follows the stable module, and the cover of `scale`.
     pub(super) fn update_webhooks(&mut self) {
+        let implies_scale = self.inputs.diagnosis.scale.0 == ScaleCover::Implied;
+        if let Some(handlers) = &mut self.webhooks
+            && handlers.implies_scale != implies_scale
+        {
+            Arc::make_mut(handlers).implies_scale = implies_scale;
+        }
         if let Some(handlers) = self.webhooks.clone()
             && let Some(stable) = self.worker.as_ref().map(|worker| &worker.stable)
             && (stable.module.digest() != handlers.module.digest()
@@ -394,19 +402,18 @@ impl Reconciler {
         self.publish_webhooks(!self.loads.is_idle());
     }
 
+    /// Only a rule that the host has read withdraws webhooks, because writes then pass unchecked.
     fn is_denied_webhooks(&self) -> bool {
         let policy = self
             .host
             .tenancy
             .policies
             .of(&self.desired.borrow().key().namespace);
-        policy.denied.is_some()
+        let refusal = self.observed.refusal.as_ref();
+        let is_refused = refusal.is_some_and(|refusal| refusal.is_denial && !refusal.is_doubt);
+        policy.denied.is_some() && !policy.is_unknown
             || policy.forbids_webhooks().is_some()
-            || self
-                .observed
-                .refusal
-                .as_ref()
-                .is_some_and(|refusal| refusal.is_denial && !self.grants.covers_leftover())
+            || is_refused && !self.grants.covers_leftover()
     }
 
     pub(super) fn publish_webhooks(&self, is_loading: bool) {

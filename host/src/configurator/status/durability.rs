@@ -1,6 +1,6 @@
 //! The condition `Durable`: what a restart of the host takes from a Configurator.
 
-use configurator_resource::{ConfiguratorSpec, DeletionBySpec};
+use configurator_resource::{ConfigVerbSpec, ConfiguratorSpec, DeletionBySpec, SecretVerbSpec};
 use configurator_sinks::is_safe;
 
 use super::ObservedState;
@@ -8,6 +8,9 @@ use crate::host_context::Volatile;
 
 const KEYS: &str = "spec.capabilities has rules for the config store, which each host keeps in memory, so a restart or a hand-over loses \
     the handlers' keys; configure etcd, or a volume for a single host";
+pub(super) const LACKS_STORE: &str = "spec.capabilities allows writes to a store that this host keeps in memory, so only webhooks and \
+    cleanups run. For keys, configure etcd, or a volume for a single host (persistence.enabled in the chart); for secrets, the cluster \
+    store, Vault or a volume. If the handlers write only a cache, set the host's setting keys_in_memory";
 const STATE: &str = "the host keeps records or secrets of this Configurator in memory. After a restart, it refuses sets and machines until \
     you run `configurator store reseal`. It can miss cleanups and ticks, repeat HTTP requests, and lose generated secrets and earlier \
     source code; apply the output of `configurator rbac --cluster-store --separate` and start the host with --cluster-store, or \
@@ -16,6 +19,16 @@ const STATE: &str = "the host keeps records or secrets of this Configurator in m
 /// Returns whether a restart loses what the handlers wrote to the config store.
 pub(crate) fn loses_keys(volatile: Volatile, spec: &ConfiguratorSpec) -> bool {
     volatile.keys && !spec.capabilities.configstore.is_empty()
+}
+
+/// Returns whether the handlers may write keys or secrets that a restart would lose, and nobody has accepted that.
+pub(crate) fn lacks_store(volatile: Volatile, spec: &ConfiguratorSpec) -> bool {
+    let mut verbs = (spec.capabilities.configstore.iter()).flat_map(|rule| &rule.verbs);
+    let may_write = verbs.any(|it| matches!(it, ConfigVerbSpec::Create | ConfigVerbSpec::Update));
+    let mut verbs = (spec.capabilities.secretstore.iter()).flat_map(|rule| &rule.verbs);
+    let may_write_secrets =
+        verbs.any(|it| matches!(it, SecretVerbSpec::Create | SecretVerbSpec::Update));
+    !volatile.allows_keys && (volatile.keys && may_write || volatile.secrets && may_write_secrets)
 }
 
 /// Returns whether a restart loses records or secrets that the Configurator needs.
@@ -34,7 +47,7 @@ fn has_sealed_records(spec: &ConfiguratorSpec) -> bool {
 fn has_plain_records(spec: &ConfiguratorSpec) -> bool {
     let has_ledger = spec.deletion.by == DeletionBySpec::Ledger && !spec.deletion.phases.is_empty();
     let schedule = spec.watch.schedule.as_ref();
-    let has_ticks = schedule.is_some_and(|schedule| schedule.catch_up == Some(true));
+    let has_ticks = schedule.is_some_and(|schedule| schedule.catch_up != Some(false));
     let has_source = spec
         .all_modules()
         .any(|module| module.spec.source.is_some());
@@ -90,6 +103,7 @@ mod tests {
                 loses_state(
                     Volatile {
                         keys: true,
+                        allows_keys: false,
                         records,
                         secrets,
                     },

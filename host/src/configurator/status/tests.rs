@@ -91,6 +91,7 @@ fn refusal(may_change: bool) -> Refusal {
         message: "there is no a.wasm".into(),
         may_change,
         is_denial: false,
+        is_doubt: false,
         missing: None,
     }
 }

@@ -3,9 +3,11 @@
 use std::time::Duration;
 
 use configurator_core::authorization::AuthorizedOperation;
+use configurator_core::effect::status::Verdict;
 use configurator_core::effect::{self, Repetition};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::plan::PlannedStep;
+use configurator_core::request::Operation;
 use configurator_core::result::SinkResponse;
 use configurator_core::run::{Chain, Run, RunMember};
 use configurator_sinks::Scope;
@@ -103,7 +105,7 @@ impl Executor {
         &self,
         step: &PlannedStep,
         (operation, scope): (&AuthorizedOperation, &Scope),
-        response: &Result<SinkResponse, Fault>,
+        (response, refusal): (&Result<SinkResponse, Fault>, Option<&Fault>),
         sending: SendContext<'_>,
     ) {
         let (run, name, facts) = (sending.run, &step.request.name, scope.exchange.facts());
@@ -114,11 +116,15 @@ impl Executor {
         if sending.renewals.is_some_and(Renewals::awaits_successes)
             && let Ok(Some(response)) = result
         {
-            match response.status {
-                ..400 => sending.findings.lock().succeeded.insert(name.clone()),
-                500.. => sending.findings.lock().failed.insert(name.clone()),
-                _ => false,
+            let method = match &step.request.operation {
+                Operation::Http(request) => &*request.method,
+                _ => "",
             };
+            if Verdict::of(method, response.status) == Verdict::Succeeded {
+                sending.findings.lock().succeeded.insert(name.clone());
+            } else if response.status >= 500 {
+                sending.findings.lock().failed.insert(name.clone());
+            }
         }
         if let Some((_, repetition)) = Repetition::of_http_write(step)
             && effect::is_lost(result, facts.has_left)
@@ -127,7 +133,7 @@ impl Executor {
             // A machine reports the unknown outcome of a step with `once`.
             if repetition != Repetition::Keyed && !run.has_sent_once() {
                 let hint = run.kept_post().map(|post| {
-                    format!("; a retry keeps the answer of the POST {post:?}, so mark it as `repeatable` if it only reads")
+                    format!("; a retry keeps the answer of the POST {post:?}, so mark it with `writes=False` if it only reads")
                 });
                 let rest = format!(
                     "has no definite response, and may have taken effect{}",
@@ -135,7 +141,8 @@ impl Executor {
                 );
                 self.warn_about_outcome(step, run, sending.redactor, &rest);
             }
-        } else if let (Err(fault), Chain::Deletion) = (response, run.chain()) {
+        }
+        if let (Some(fault), Chain::Deletion) = (response.as_ref().err().or(refusal), run.chain()) {
             self.review_cleanup(step, operation, fault, sending).await;
         }
         let configurator = run.configurator();

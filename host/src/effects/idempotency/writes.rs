@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering;
 
 use configurator_core::digest::digest_of;
 use configurator_core::effect::renewal::{self, Renewal};
-use configurator_core::effect::{self, Doubt, Findings, LastWrite, Outcome, Repetition};
+use configurator_core::effect::{self, Doubt, Findings, Intention, LastWrite, Outcome, Repetition};
 use configurator_core::fault::Fault;
 use configurator_core::machine::action::Role;
 use configurator_core::plan::{Plan, PlannedAction, PlannedStep};
@@ -51,6 +51,15 @@ pub(super) struct WriteRecord {
     /// A MAC over the endpoint. Earlier releases store none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) endpoint: Option<String>,
+    /// A MAC over the base URL that the endpoint had. Earlier releases store none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    base: Option<String>,
+    /// The [`name_digest`] of the request. Earlier releases store none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) name: Option<String>,
+    /// True for a POST that follows a look-up. The success of its run uses up its key.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    follows_look_up: bool,
     /// True if the write is for all objects of a batch.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_shared: bool,
@@ -152,6 +161,8 @@ struct LeavingWrite {
     /// The stored request and the record before this attempt.
     before: [Option<String>; 2],
     change: Option<Change>,
+    /// The uids of the other objects of a batch, and the keys of their copies of the record.
+    copies: Vec<(String, String)>,
 }
 
 /// Where a write is stored, and what its secrets are bound to.
@@ -195,7 +206,15 @@ impl Effects {
             let (index, step) = (write.index, &*write.step);
             let members = members_of(step, run);
             let cause = known.cause_of(members, &self.origins);
-            let Some(RunMember { uid, .. }) = members.first() else {
+            // The next batch may have other objects, so each of them knows about a write that must not be repeated.
+            let name = record_name(run.entry_id().phase, &step.request.name);
+            let open_record = |known: &RunEffects, uid: &String| {
+                let object = known.objects.get(uid)?;
+                let text = object.entries.get(&format!("{}{name}", object.prefix))?;
+                WriteRecord::at(&name, text)?.holds_back().then(|| text.clone())
+            };
+            let holder = (members.iter()).find(|it| open_record(known, &it.uid).is_some());
+            let Some(RunMember { uid, .. }) = holder.or(members.first()) else {
                 continue;
             };
             let Some(object) = known.objects.get_mut(uid) else {
@@ -227,6 +246,18 @@ impl Effects {
                     (keyed.plan.get_or_insert_with(|| plan.clone()).steps).get_mut(index)
             {
                 *step = replaced;
+            }
+            if let Some(text) = open_record(known, uid) {
+                for other in members.iter().filter(|other| other.uid != *uid) {
+                    let Some(object) = known.objects.get_mut(&other.uid) else {
+                        continue;
+                    };
+                    let key = format!("{}{name}", object.prefix);
+                    writes.extend(object.set(&key, Some(text.clone())));
+                    if let Some(write) = keyed.leaving.get_mut(leaving) {
+                        write.copies.push((other.uid.clone(), key));
+                    }
+                }
             }
             if let Some(change) = keyed
                 .leaving
@@ -302,7 +333,8 @@ impl Effects {
             let result = results
                 .iter()
                 .find(|result| result.request_name == write.name);
-            let texts = match result.filter(|result| result.error.is_none() && !is_old) {
+            let has_arrived = |it: &&RequestResult| it.error.is_none() || it.http_response.is_some();
+            let texts = match result.filter(has_arrived).filter(|_| !is_old) {
                 // The request has not left the host, or not as a new one.
                 None => write.before.clone(),
                 Some(result) => {
@@ -312,7 +344,7 @@ impl Effects {
                         Some(response) if response.status >= 500 => {
                             record.last.outcome = Outcome::Failed(self.clock.now());
                         }
-                        Some(response) if response.status >= 400 => {
+                        Some(_) if result.error.is_some() => {
                             record.last.outcome = Outcome::Refused(self.clock.now());
                         }
                         Some(response) if record.is_guarded => {
@@ -325,6 +357,13 @@ impl Effects {
                     [None, record.text()]
                 }
             };
+            // A released write that has not left still waits.
+            let [_, record] = &texts;
+            let copy = (record.clone())
+                .filter(|text| WriteRecord::at(LAST, text).is_some_and(|it| it.holds_back()));
+            for (uid, key) in &write.copies {
+                self.set_later((uid, key), copy.clone(), known);
+            }
             let keys = [&write.place.request, &write.place.record];
             for (key, text) in keys.into_iter().zip(texts) {
                 self.set_later((&write.uid, key), text, known);
@@ -409,6 +448,10 @@ impl Effects {
                     if record.holds_back() && run.agrees_with_server() {
                         record.last.outcome = Outcome::Succeeded;
                     }
+                    if drops_answers && record.follows_look_up && !record.is_open() {
+                        // If a later look-up finds nothing, the server must not replay this answer.
+                        record.last.intention = Intention::default();
+                    }
                     if let Some(changed) = record.text().filter(|changed| *changed != text) {
                         self.remember(&member.uid, |memory| {
                             memory.unwritten.insert(key, Some(changed))
@@ -482,13 +525,18 @@ fn writes_of<'p>(plan: &'p Plan, run: &Run) -> Vec<PlannedWrite<'p>> {
 
 /// Returns whether the success of a run ends the use of its answers. A step and a cleanup may be repeated until their end is stored, and
 /// have a cause of their own.
-fn uses_up_answers(run: &Run) -> bool {
+pub(super) fn uses_up_answers(run: &Run) -> bool {
     run.chain() == Chain::Phases && run.role() != Some(Role::Node)
 }
 
 /// Returns the last segment of the key of a [`WriteRecord`].
 pub(super) fn record_name(phase: &str, name: &str) -> String {
     format!("{}{LAST}", digest_of([phase, name].map(str::as_bytes)))
+}
+
+/// Returns a digest of the name by which a person knows a request, which may lack the prefix of `send`.
+pub(super) fn name_digest(name: &str) -> String {
+    digest_of([name.strip_prefix("send#").unwrap_or(name).as_bytes()])
 }
 
 /// Returns the objects on whose behalf the host sends a request.

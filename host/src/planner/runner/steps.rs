@@ -126,6 +126,7 @@ impl Performer for PreviewRun<'_> {
             open_call: None,
             admission: None,
             is_deleting_machine: false,
+            is_unseen: false,
         };
         let mut results = runner
             .executor

@@ -11,6 +11,7 @@ use configurator_guest::log::no_log;
 use configurator_guest::module::Module;
 use configurator_guest::origin;
 use configurator_guest::runtime::{GuestRuntime, Invocation};
+use configurator_guest::shares::CallMeter;
 use tracing::Instrument as _;
 
 use super::Driver;
@@ -34,7 +35,13 @@ impl Driver {
             ..self.run.configurator().limits.with_objects(uids)
         };
         let module = context.rollout.module_for(self.run.called_module());
-        let call = &self.with_origin(call, &module);
+        let is_salted = module.imports_secure_random()
+            && random_keys::is_fresh(self.run.configurator(), &module);
+        let mut call = self.with_origin(call, &module);
+        if is_salted {
+            self.salt(&mut call, &module);
+        }
+        let call = &call;
         let keyed = match self.keyed_guest(call, &module, limits).await {
             Ok(keyed) => keyed,
             Err(fault) => {
@@ -63,6 +70,7 @@ impl Driver {
         }
         let meter = match paused {
             Some(_) => self.meter.clone(),
+            None if is_salted => Arc::new(CallMeter::salted(self.salts.clone())),
             None => Arc::default(),
         };
         self.meter = meter.clone();
@@ -183,18 +191,29 @@ impl Driver {
         origin::add_triggers(&mut call.input, &self.run, module);
         let is_predictable =
             module.imports_secure_random() && !self.context.random_keys.apply_to(module);
-        if is_predictable && random_keys::is_fresh(self.run.configurator(), module) {
+        if is_predictable && random_keys::has_run_key(&self.run, module) {
             origin::add_repeats(&mut call.input, &self.run);
         }
         call
+    }
+
+    /// Makes the call's next draws depend on what the run has found. Only the input of a call without a key shows that.
+    fn salt(&mut self, call: &mut Call, module: &Module) {
+        if !self.run.is_suspended() {
+            self.salts = Arc::default();
+        }
+        let mut salts = configurator_tasks::mutex::lock(&self.salts);
+        salts.set_current(self.run.findings_digest());
+        if !self.context.random_keys.apply_to(module) {
+            origin::add_salts(&mut call.input, &salts);
+        }
     }
 
     /// Returns the key of the run's fresh numbers, or `None` if none of its modules gets any.
     pub(super) async fn run_key(&mut self) -> Result<Option<RunKey>, Fault> {
         let (context, run) = (&self.context, &self.run);
         let is_fresh = |module: Arc<Module>| {
-            context.random_keys.apply_to(&module)
-                && random_keys::is_fresh(run.configurator(), &module)
+            context.random_keys.apply_to(&module) && random_keys::has_run_key(run, &module)
         };
         let main = context.rollout.module_for(run.module());
         let mut steps = run.configurator().modules.values();
@@ -226,7 +245,7 @@ impl Driver {
         let origin = self.context.origins.of(uid);
         let identity = random_keys::identity(&origin.configurator, &self.run, call);
         let mut guest = self.context.guest.clone();
-        if random_keys::is_fresh(self.run.configurator(), module)
+        if random_keys::has_run_key(&self.run, module)
             && let Some(key) = self.run_key().await?
         {
             guest = guest.with_fresh_key(key.for_call(&identity));

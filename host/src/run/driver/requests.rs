@@ -172,20 +172,6 @@ impl Driver {
         Ok(keyed)
     }
 
-    /// Reports a write that the next run repeats, because the host cannot keep this run.
-    pub(super) fn warn_about_dropped_answers(&self) {
-        let (run, executor) = (&self.run, &self.context.executor);
-        let Some(name) = run.unguarded_write() else {
-            return;
-        };
-        for member in run.members() {
-            let message = format!(
-                "the request {name:?} is sent again, because the host has no memory to keep its answer; check the server for a duplicate, and raise the host's response_memory"
-            );
-            executor.warn_about_object(run, member, &self.redactor, message);
-        }
-    }
-
     /// Ends the records of a run that has succeeded. Reports each object whose earlier write may still arrive.
     pub(super) async fn end_writes(&mut self, end: &RunEnd) {
         let (context, run) = (&self.context, &self.run);
@@ -242,6 +228,7 @@ impl Driver {
             open_call: Some(&self.open_call),
             admission: Some(&self.admission),
             is_deleting_machine: (self.machine.as_ref()).is_some_and(|leaf| leaf.is_being_deleted),
+            is_unseen: false,
         };
         let executing = pin!(async {
             let Some(order) = &plan.order else {

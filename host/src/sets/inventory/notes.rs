@@ -1,7 +1,8 @@
 //! What the first page of an inventory remembers for the deletion of its owner, in an annotation.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use configurator_core::time::Timestamp;
 use configurator_resource::object_set::ObjectSet;
 use kube::core::ObjectMeta;
 use serde::{Deserialize, Serialize};
@@ -23,6 +24,9 @@ pub(crate) struct Notes {
     /// The keyed digests of the reads that had found nothing when the handler returned the set.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) missed: BTreeSet<String>,
+    /// The requests of `pre-terminate` that may have taken effect and must not be repeated, with the times at which they left.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) unanswered: BTreeMap<String, Timestamp>,
 }
 
 impl Notes {

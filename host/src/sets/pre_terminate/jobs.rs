@@ -23,12 +23,12 @@ use serde_json::{Value, json};
 
 use super::PreTerminator;
 use crate::sets::faults::invalid;
+use crate::sets::job_expiry::TTL;
 use crate::sets::kinds::ServedKind;
 use crate::sets::live::LiveSet;
 use crate::sets::requests::MemberRequests;
 
 const CREATION: &str = "/metadata/creationTimestamp";
-const TTL: &str = "ttlSecondsAfterFinished";
 /// The time for which a completed Job keeps a claim, so that log collectors and `kubectl wait` see its end.
 const LINGER: Duration = Duration::from_secs(10);
 

@@ -71,6 +71,11 @@ impl SetMetrics {
         }
     }
 
+    /// Returns the number of sets that are not ready. Suspended sets do not count.
+    pub(crate) fn unready(&self) -> usize {
+        usize::try_from(self.unready.lock().values().sum::<i64>()).unwrap_or(0)
+    }
+
     /// Replaces the counts of a set in the metrics.
     pub(crate) fn count(&self, before: Option<&SetCounts>, after: Option<&SetCounts>) {
         let mut table = self.series.table();

@@ -90,6 +90,17 @@ pub(super) fn credentials(
     found
 }
 
+/// Returns the parts of a text that look like credentials, whatever they are called.
+pub(crate) fn random_looking(text: &str) -> impl Iterator<Item = &str> {
+    // The slashes of a URL are no part of a token.
+    let pieces = words(text).flat_map(|word| {
+        let is_url = word.contains("://");
+        word.split(move |one| is_url && "/?&=".contains(one))
+    });
+    let is_random = |parts: &[&str]| parts.iter().map(|it| it.len()).sum::<usize>() >= MIN_RANDOM;
+    (pieces.flat_map(suspects)).filter_map(move |(text, parts)| is_random(&parts).then_some(text))
+}
+
 /// Returns the texts that may be random, each with the parts that suggest it.
 fn suspects(text: &str) -> impl Iterator<Item = (&str, Vec<&str>)> {
     let has_marks = |word: &&str| MARKS.chars().filter(|mark| word.contains(*mark)).count() >= 2;

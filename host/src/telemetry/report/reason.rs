@@ -38,7 +38,7 @@ reasons! {
     // Other states.
     CertificateInvalid FieldsIgnored FinalizersRemain HostDegraded HotLoop Listing Loading
     ObjectsDelayed ObjectsFailed ObjectsRestored ObjectsRetrying Pinned Registering RegistrationFailed
-    RolledBack RollingOut RolloutHalted RolloutHeld RunningPrevious SinkUnavailable StateKeyLost StateKeyReplaced Suspended WebhookFailing
+    RolledBack RollingOut RolloutHalted RolloutHeld RunningPrevious SinkUnavailable StateKeyLost StateKeyReplaced StoreInMemory Suspended WebhookFailing
 }
 
 impl Reason {
@@ -74,6 +74,7 @@ impl Reason {
         matches!(
             self,
             Self::Suspended
+                | Self::StoreInMemory
                 | Self::RunningPrevious
                 | Self::Pinned
                 | Self::RolloutHeld

@@ -49,6 +49,8 @@ pub struct Refusal {
     pub may_change: bool,
     /// True if an external rule forbids the Configurator, so that an earlier generation must stop as well.
     pub is_denial: bool,
+    /// True if the host denies only because it cannot read the rules. Runs stop, but webhooks stay registered.
+    pub is_doubt: bool,
     /// The permission whose absence is the cause.
     pub missing: Option<Box<MissingPermission>>,
 }
@@ -61,6 +63,7 @@ impl Refusal {
             message,
             may_change: false,
             is_denial: false,
+            is_doubt: false,
             missing: None,
         }
     }

@@ -113,12 +113,22 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
     }
 
     fn open(&self, seed: u64) -> Events<K> {
-        let (api, config) = (self.api.clone(), self.config.clone());
-        let events = match self.is_streamed {
-            true => streaming_watcher(api, config),
-            false => watcher::watcher(api, config).boxed(),
-        };
-        events
+        let (api, config, is_streamed) = (self.api.clone(), self.config.clone(), self.is_streamed);
+        let watchers = stream::repeat_with(move || {
+            let events = match is_streamed {
+                true => streaming_watcher(api.clone(), config.clone()),
+                false => watcher::watcher(api.clone(), config.clone()).boxed(),
+            };
+            // The library lists again only after a 410 inside the stream, and would repeat an expired version forever.
+            stream::unfold(Some(events), |events| async {
+                let mut events = events?;
+                let event = events.next().await?;
+                let has_expired = event.as_ref().is_err_and(|it| watch_status(it) == Some(410));
+                Some((event, (!has_expired).then_some(events)))
+            })
+        });
+        watchers
+            .flatten()
             .backoff(WatchBackoff::new(seed))
             .inspect_err(|_| {
                 RESTARTS.inc();

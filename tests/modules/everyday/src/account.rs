@@ -54,8 +54,7 @@ enum LookUp {
 }
 
 fn send(cluster: &Cluster, name: &str, request: Http) -> Result<(), HandlerError> {
-    let result = cluster.send(name, request)?;
-    result.response()?.error_for_status().map(drop)
+    cluster.send(name, request).map(drop)
 }
 
 fn exists(account: &Account, cluster: &Cluster) -> Result<bool, HandlerError> {
@@ -67,7 +66,7 @@ fn exists(account: &Account, cluster: &Cluster) -> Result<bool, HandlerError> {
             .json(),
         LookUp::Post => cluster.send("query", query)?.response()?.json(),
         LookUp::MarkedPost => cluster
-            .send("query", query.repeatable())?
+            .send("query", query.only_reads())?
             .response()?
             .json(),
         LookUp::None => Ok(false),
@@ -81,7 +80,7 @@ fn create(account: &Account, cluster: &Cluster) -> Result<(), HandlerError> {
         .then_some(&cluster.input().context.now);
     let url = format!("endpoint://api/users/{}", account.metadata.name);
     let result = cluster.send("create", Http::post(url).json(json!({"at": time})))?;
-    let response = result.response()?.error_for_status()?;
+    let response = result.response()?;
     let outcome = match response.status {
         202 => cluster.fetch("endpoint://api/operations/last")?.body,
         _ => response.body.clone(),

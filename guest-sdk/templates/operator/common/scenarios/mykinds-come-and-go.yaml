@@ -37,7 +37,8 @@ expect:
       kind: Deployment
       metadata: {namespace: default, name: web}
       spec: {replicas: 1}
+    - {apiVersion: v1, kind: ConfigMap, metadata: {namespace: default, name: mykinds.default.web}, data: {image: "nginx:1"}}
   absent:
     - {apiVersion: example.org/v1, kind: MyKind, namespace: default, name: old}
     - {apiVersion: apps/v1, kind: Deployment, namespace: default, name: old}
-  config: {basic/mykinds.default.web: "nginx:1", basic/mykinds.default.old: null}
+    - {apiVersion: v1, kind: ConfigMap, namespace: default, name: mykinds.default.old}

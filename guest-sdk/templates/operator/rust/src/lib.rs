@@ -1,9 +1,9 @@
-//! Gives every MyKind a Deployment, and publishes its image in the config store.
+//! Gives every MyKind a Deployment, and publishes its image in a ConfigMap of the namespace `default`.
 
 pub mod myobject;
 
 use configurator_sdk::conditions::{self, Condition};
-use configurator_sdk::configstore::Basic;
+use configurator_sdk::kubernetes::CONFIG_MAP;
 use configurator_sdk::{Cluster, HandlerError, Json, Output, Request, desired, reconciler};
 use kube::ResourceExt;
 use serde_json::{Value, json};
@@ -19,19 +19,22 @@ pub fn reconcile(myobject: MyType, cluster: &Cluster) -> Result<Output, HandlerE
         conditions: vec![available.for_object(&myobject, &cluster.input().context.now)?],
         ..MyKindStatus::default()
     };
+    let entry = Json::of(&json!({"data": {"image": myobject.spec.image}}))?;
+    let publish = CONFIG_MAP.apply(("default", entry_name(&myobject)), entry);
     Ok(desired([("deployment", deployment(&myobject))])
-        .request(Request::new("publish", key(&myobject).put(&myobject.spec.image)))
+        .request(Request::new("publish", publish))
         .status(Json::of(&status)?))
 }
 
 /// Removes what is outside the desired set. The host deletes the Deployment.
 pub fn cleanup(myobject: MyType, _: &Cluster) -> Result<Output, HandlerError> {
-    Ok(Output::new().request(Request::new("unpublish", key(&myobject).delete())))
+    let unpublish = CONFIG_MAP.delete(("default", entry_name(&myobject)));
+    Ok(Output::new().request(Request::new("unpublish", unpublish)))
 }
 
-fn key(myobject: &MyType) -> Basic {
+fn entry_name(myobject: &MyType) -> String {
     let namespace = myobject.namespace().unwrap_or_default();
-    Basic::new(format!("mykinds.{namespace}.{}", myobject.name_any()))
+    format!("mykinds.{namespace}.{}", myobject.name_any())
 }
 
 fn deployment(myobject: &MyType) -> Value {

@@ -22,8 +22,8 @@ fn a_myobject_is_available_when_its_deployment_is() {
 }
 
 #[test]
-fn the_cleanup_deletes_the_key() {
+fn the_cleanup_deletes_the_config_map() {
     let output = cleanup(myobject(), &FakeCluster::new().build()).unwrap();
     let request = output.requests.resource_requests[0].to_string();
-    assert_eq!(request, "unpublish: config delete basic mykinds.shop.web");
+    assert_eq!(request, "unpublish: kubernetes delete configmaps default/mykinds.shop.web");
 }

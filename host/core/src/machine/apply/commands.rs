@@ -99,7 +99,7 @@ impl<'m> Engine<'m> {
         if self.state.root().is_some_and(NodeState::is_sent) {
             return Err(CANNOT_CANCEL.to_owned());
         }
-        self.with_tree(|engine, _, root| engine.cancel_node(root, None));
+        self.with_tree(|engine, _, root| engine.cancel_node(root));
         if self.start_phase(&restart_phase) {
             self.settle();
         }
@@ -132,7 +132,7 @@ impl<'m> Engine<'m> {
             return Err(CANNOT_CANCEL.to_owned());
         }
         let mut node = std::mem::take(state);
-        self.cancel_node(&mut node, None);
+        self.cancel_node(&mut node);
         node.end_canceled(now);
         node.clear_failure();
         node.done = true;

@@ -87,7 +87,7 @@ impl<'m> Engine<'m> {
         let failed_tree = tree.filter(|_| self.state.next.is_none());
         let hook = failed_tree.and_then(|tree| DueHook::first(tree, root));
         if !hook.as_ref().is_some_and(|hook| hook.has_started) {
-            self.cancel_node(root, None);
+            self.cancel_node(root);
             if root.is_running() {
                 return false;
             }

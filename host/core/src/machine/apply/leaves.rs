@@ -113,21 +113,14 @@ impl LeafInputs {
 }
 
 impl<'m> Engine<'m> {
-    /// Cancels unfinished leaves, permanently or until `until`. An entry that has already sent at-most-once requests continues.
-    pub(super) fn cancel_node(&mut self, state: &mut NodeState, until: Option<Timestamp>) {
-        let reschedule = |cause| until.map_or(LeafStatus::Idle, |at| LeafStatus::Due { at, cause });
-        state.leaf.status = match std::mem::take(&mut state.leaf.status) {
-            LeafStatus::Idle => LeafStatus::Idle,
-            LeafStatus::Ready(cause) | LeafStatus::Due { cause, .. } => reschedule(cause),
-            LeafStatus::Waiting { .. } => reschedule(Cause::Retry),
-            running @ LeafStatus::Running { is_sent: true, .. } => running,
-            LeafStatus::Running { token, .. } => {
-                self.abandon_token(token);
-                reschedule(Cause::Retry)
-            }
-        };
+    /// Cancels unfinished leaves. An entry that has already sent at-most-once requests continues.
+    pub(super) fn cancel_node(&mut self, state: &mut NodeState) {
+        if !matches!(state.leaf.status, LeafStatus::Running { is_sent: true, .. }) {
+            self.abandon(state);
+            state.leaf.status = LeafStatus::Idle;
+        }
         for child in state.children.values_mut() {
-            self.cancel_node(child, until);
+            self.cancel_node(child);
         }
     }
 

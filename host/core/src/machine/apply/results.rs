@@ -245,7 +245,6 @@ impl<'m> Engine<'m> {
             error.message = format!("still failing after {attempts}: {}", error.message);
             return self.fail_permanently(path, error);
         }
-        self.with_tree(|engine, _, root| engine.cancel_node(root, Some(retry_at)));
         if let Some(leaf) = State::node_mut(&mut self.state.nodes, path) {
             leaf.leaf.status = LeafStatus::Due {
                 at: retry_at,

@@ -126,7 +126,7 @@ impl<'m> Engine<'m> {
                 let path = path.to_owned();
                 return self.notices.push(MachineNotice::OutcomeUnknown { path });
             }
-            self.cancel_node(state, None);
+            self.cancel_node(state);
             state.has_own_failure = !node.is_leaf();
             state.fail_permanently(error, self.now);
             if node.is_leaf() {

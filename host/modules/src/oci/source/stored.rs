@@ -63,12 +63,7 @@ impl Registries {
     ) -> Result<ModuleBytes, SourceError> {
         let (oci, policies) = (oci_of(module)?, &own_policies.and(&self.policy));
         let known = serde_json::from_str::<PullRecord>(provenance).ok();
-        let known = known.and_then(|pulled| {
-            Some((
-                Artifact::read(pulled.manifest.clone().into_bytes()).ok()?,
-                pulled,
-            ))
-        });
+        let known = known.and_then(|pulled| Some((Artifact::of_record(&pulled)?, pulled)));
         let Some((artifact, pulled)) =
             known.filter(|(artifact, _)| Some(artifact.component()) == module.digest.as_deref())
         else {

@@ -20,6 +20,9 @@ pub(super) async fn check(
     let Some(webhooks) = host.webhooks.as_ref().filter(|_| !key.namespace.is_empty()) else {
         return Ok(());
     };
+    if let Some(reason) = policy.denied.as_ref().filter(|_| policy.is_unknown) {
+        return Err(Refusal::temporary(Reason::CheckFailed, reason.clone()));
+    }
     let registered = webhooks.registered_resources(&host.client, &key).await;
     let registered = registered.map_err(|error| {
         Refusal::temporary(Reason::CheckFailed, objects::describe_error(&error))

@@ -99,7 +99,16 @@ impl AskedWrite<'_> {
                 has_request: stored.is_some(),
                 has_answer: answer.is_some(),
                 has_lost_answer: answer.is_none() && last.answer.is_some(),
+                has_moved: last.base.is_some() && last.base != record.base,
             };
+            // Another server does not know the key.
+            let repetition = match has.has_moved && !renewal::is_idempotent(&self.request.method) {
+                true if self.repetition == Repetition::Keyed => Repetition::Never,
+                _ => self.repetition,
+            };
+            if has.has_moved && has.has_answer {
+                object.superseded.insert(self.place.record.clone());
+            }
             keyed.is_redacted |= answer.as_ref().is_some_and(|(_, is_redacted)| *is_redacted);
             let answer = (self.kept.cloned()).or_else(|| Some(result_of(name, answer?.0, now)));
             let retried_at = if self.is_requested {
@@ -109,10 +118,12 @@ impl AskedWrite<'_> {
             };
             let unrenewed = match self.kept {
                 Some(_) => Decision::Keep,
-                None if self.is_left_to_handler() => Decision::Send(last.last.generation),
+                None if self.is_left_to_handler() && !has.has_moved => {
+                    Decision::Send(last.last.generation)
+                }
                 None => effect::decide(
                     &record.last.intention,
-                    self.repetition,
+                    repetition,
                     (&last.last, has),
                     retried_at,
                 ),
@@ -185,6 +196,7 @@ impl AskedWrite<'_> {
             record,
             before,
             change,
+            copies: Vec::new(),
         });
         Ok(replaced.or_else(|| self.kept.map(|_| step.clone())))
     }
@@ -197,6 +209,14 @@ impl AskedWrite<'_> {
     fn endpoint(&self) -> String {
         let endpoint = renewal::endpoint_of(&self.request.url);
         self.state_key.seal(&[b"endpoint", endpoint.as_bytes()])
+    }
+
+    fn base(&self) -> Option<String> {
+        let PlannedAction::Send(sent) = &self.step.action else {
+            return None;
+        };
+        let url = &sent.endpoint()?.endpoint.url;
+        Some(self.state_key.seal(&[b"base", url.as_bytes()]))
     }
 
     /// Renews the write for a person. The mark returns with its record if this attempt cannot send the write.
@@ -337,6 +357,9 @@ impl AskedWrite<'_> {
             is_reported: self.is_left_to_handler(),
             answer: None,
             endpoint: Some(self.endpoint()),
+            base: self.base(),
+            name: Some(super::name_digest(&self.step.request.name)),
+            follows_look_up: request.method == "POST" && self.run.has_looked(),
             is_shared: members_of(self.step, self.run).len() > 1,
             is_change: false,
             renewal: None,
