@@ -9,6 +9,7 @@
 mod awkward;
 mod canonical;
 mod case;
+mod defaults;
 mod ecosystem;
 mod edit_loop;
 mod errors;

@@ -12,11 +12,11 @@ const MANAGES: &str = "manages: [{apiVersion: v1, kind: ConfigMap}]";
 const GREETS: &str = "return desired(a=config_map('a', text='hello'))";
 
 /// A folder with an operator for the Namespace `shop`.
-struct Operator(TempDir);
+pub struct Operator(pub TempDir);
 
 impl Operator {
     /// `fields` is a line of the spec, and `body` is the handler's.
-    fn python(fields: &str, body: &str) -> Result<Self> {
+    pub fn python(fields: &str, body: &str) -> Result<Self> {
         let body = body.replace('\n', "\n    ");
         let code = format!(
             "import logging, jinja2, yaml\n\
@@ -47,11 +47,11 @@ impl Operator {
         Ok(Self(folder))
     }
 
-    fn program(&self, command: &str) -> Program {
+    pub fn program(&self, command: &str) -> Program {
         Program::new(command).folder(self.0.path())
     }
 
-    fn simulate(&self, scenario: &str) -> Result<Program> {
+    pub fn simulate(&self, scenario: &str) -> Result<Program> {
         fs::write(self.0.path().join("scenarios/a.yaml"), scenario)?;
         Ok(self.program("simulate").args(". --update"))
     }
@@ -67,7 +67,7 @@ fn printed(program: Program) -> Result<(bool, String)> {
 }
 
 #[track_caller]
-fn assert_prints(program: Program, succeeds: bool, parts: &[&str]) {
+pub fn assert_prints(program: Program, succeeds: bool, parts: &[&str]) {
     let (has_succeeded, text) = printed(program).unwrap();
     assert!(
         has_succeeded == succeeds && parts.iter().all(|part| text.contains(part)),

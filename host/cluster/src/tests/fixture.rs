@@ -41,6 +41,8 @@ pub struct State {
     pub agent: String,
     pub tls: Option<TlsAcceptor>,
     pub refreshes: usize,
+    /// True while `/readyz` fails.
+    pub is_starting: bool,
 }
 
 fn pair() -> Pair {
@@ -192,6 +194,7 @@ impl Fixture {
                 )
             }
             "/token" => (400, body),
+            "/readyz" => (if state.is_starting { 500 } else { 200 }, String::new()),
             path => {
                 let token = header("authorization").trim_start_matches("Bearer ");
                 let status = match peer.as_deref().unwrap_or(token.as_bytes()) == state.accepted {

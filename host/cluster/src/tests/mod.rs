@@ -4,3 +4,4 @@ mod credentials;
 mod fixture;
 mod lists;
 mod proxies;
+mod startup;

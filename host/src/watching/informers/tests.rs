@@ -53,6 +53,8 @@ enum Fault {
     Status(u16),
     /// A watch cannot resume.
     Expired,
+    /// The same, as the status of the response.
+    Gone,
     Silent,
 }
 
@@ -68,8 +70,9 @@ async fn serve_watch(
         Some(Fault::Expired) if !uri.contains("sendInitialEvents") => {
             (200, json!({"type": "ERROR", "object": status(410)}))
         }
+        Some(Fault::Gone) if !uri.contains("sendInitialEvents") => (410, status(410)),
         Some(Fault::Silent) => return std::future::pending().await,
-        Some(Fault::Expired) | None => {
+        Some(Fault::Expired | Fault::Gone) | None => {
             // The gateway ignores the timeout of a watch.
             *request.uri_mut() = uri
                 .replace("timeoutSeconds=", "timeoutSeconds=1")

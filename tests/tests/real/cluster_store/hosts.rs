@@ -34,6 +34,7 @@ pub struct Site {
     endpoint: Endpoint,
     pub things: Machine,
     pub has_shards: bool,
+    allows_keys: bool,
 }
 
 /// Records the idempotency key of each HTTP request.
@@ -73,6 +74,7 @@ impl Site {
             clock: VirtualClock::starting_at(jiff::Timestamp::now().to_string().parse()?),
             endpoint: Endpoint::default(),
             has_shards: true,
+            allows_keys: true,
             servers,
         })
     }
@@ -110,6 +112,7 @@ impl Site {
             };
             builder
                 .volatile_config_store(true)
+                .keys_in_memory(self.allows_keys)
                 .http_sink(self.endpoint.clone())
                 .clock(self.clock)
                 .call_mode(CallMode::Inline)
@@ -378,4 +381,25 @@ async fn only_a_configurator_with_keys_in_memory_is_reported_as_not_durable() ->
         world.stop().await?;
     }
     Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_configurator_that_may_write_keys_to_memory_only_cleans_up() -> Result<()> {
+    let mut site = Site::open(&json!({
+        "capabilities": {"configstore": [{"prefixes": [""], "verbs": ["update"]}]},
+        "deletion": {"by": "Finalizer", "phases": [{"name": "root"}]},
+    }))
+    .await?;
+    site.apply("old", 1).await?;
+    site.start().await?.stop().await?;
+    site.apply("new", 1).await?;
+    site.delete("old").await?;
+    site.allows_keys = false;
+    let world = site.start_unsettled().await?;
+    tokio::time::sleep(Duration::from_mins(1)).await;
+    assert_eq!(condition(&world, "Stalled").await?["reason"], "StoreInMemory");
+    assert_eq!(condition(&world, "Ready").await?["status"], "False");
+    assert!(site.things.api.get_opt("old").await?.is_none());
+    assert!(!site.outputs().await?.concat().contains("new"));
+    world.stop().await
 }

@@ -17,7 +17,7 @@ use serde_json::json;
 pub struct Cluster {
     pub info: ConnectionInfo,
     pub client: Client,
-    _plane: Option<ControlPlane>,
+    pub plane: Option<ControlPlane>,
 }
 
 impl Cluster {
@@ -27,7 +27,7 @@ impl Cluster {
         Self {
             client: info.client().await.unwrap(),
             info,
-            _plane: None,
+            plane: None,
         }
     }
 
@@ -38,7 +38,7 @@ impl Cluster {
         let cluster = Self {
             client: info.client().await.unwrap(),
             info,
-            _plane: Some(plane),
+            plane: Some(plane),
         };
         // Clusters with the Prometheus operator have this CRD.
         cluster.kubectl("apply --server-side -f -", SERVICE_MONITORS);

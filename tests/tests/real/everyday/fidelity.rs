@@ -125,17 +125,14 @@ async fn an_integer_that_a_server_would_round_is_refused() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_event_names_the_null_of_a_secret() -> Result<()> {
+async fn a_null_in_a_secret_is_refused() -> Result<()> {
     let scene = Scene::embedded("shop").await?;
     let object = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a"}, "data": {"password": null, "user": "YWRh"}, "stringData": {"token": null}});
     scene
         .owner("web", json!([{"name": "a", "object": object}]))
         .await?;
-    let messages = scene.events("EmptySecretValue").await?;
-    ensure!(
-        messages[0].contains("a null for password, token,"),
-        "{messages:?}"
-    );
+    let failure = scene.failure("web").await?;
+    ensure!(failure.contains("null") && failure.contains("password"), "{failure}");
     scene.world.stop().await
 }
 

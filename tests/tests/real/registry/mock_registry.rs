@@ -280,6 +280,35 @@ async fn a_token_that_is_invalid_in_a_header_is_not_fatal() -> Result<()> {
     world.stop().await
 }
 
+#[tokio::test]
+async fn an_index_of_one_module_is_followed_with_the_scope_of_the_challenge() -> Result<()> {
+    let inner = manifest(&variant(1), variant(1).len());
+    let entry = json!({"mediaType": "application/vnd.oci.image.manifest.v1+json", "digest": digest(&inner), "size": inner.len()});
+    let index = |entries: Value| json!({"schemaVersion": 2, "manifests": entries}).to_string();
+    let two = index(json!([entry, entry]));
+    check(move |_| ok(two.as_bytes()), "an index of 2 artifacts").await?;
+    let one = index(json!([entry]));
+    let (address, _) = registry(Arc::new(move |request: &MockRequest| {
+        MockResponse::Immediate(match &*request.path {
+            path if path.starts_with("/token?scope=repository%3Amirror%3Apull") => {
+                ok(br#"{"token": "", "access_token": "good"}"#)
+            }
+            _ if !request.head.contains("authorization: bearer good") => {
+                let challenge = String::from_utf8(challenge(&host_of(request))).unwrap();
+                (challenge.replace(",service", ",scope=\"repository:mirror:pull\",service")).into()
+            }
+            path if path.contains("/blobs/") => ok(&variant(1)),
+            path if path.ends_with("/manifests/1") => ok(one.as_bytes()),
+            _ => ok(&inner),
+        })
+    }))
+    .await?;
+    let world = world(plain_http_options(&[&address]), HostSettings::default()).await?;
+    world.apply(&configurator(&module(&address))).await?;
+    until_running(&world, &variant(1)).await?;
+    world.stop().await
+}
+
 /// A failure of a previously healthy registry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Failure {

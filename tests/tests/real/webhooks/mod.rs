@@ -6,6 +6,7 @@ mod failed_reads;
 mod options;
 mod real;
 mod repairs;
+mod restarts;
 
 use anyhow::{Result, ensure};
 use configurator_cluster::objects;

@@ -281,6 +281,13 @@ fn custom_configurators() -> Result<[Value; 2]> {
 async fn check_custom_subresources(client: &Client) -> Result<()> {
     apply(client, &scalable_crd()?).await?;
     apply(client, &widget("v1", "default", "old", json!({"size": 99}))).await?;
+    // A validator of a custom kind needs no list of subresources.
+    let mut plain = manifest("configurator.yaml")?;
+    plain["spec"]["suspend"] = json!(true);
+    apply(client, &plain).await?;
+    let api = widgets(client, "v1", "default").await?;
+    until_contains("at most 10", async || Ok(scale(&api, "old", 99).await)).await?;
+
     let [mut operator, mut adjuster] = custom_configurators()?;
     operator["spec"]["suspend"] = json!(true);
     apply(client, &operator).await?;
@@ -291,7 +298,6 @@ async fn check_custom_subresources(client: &Client) -> Result<()> {
     // The host still reports on the invalid object.
     operator["spec"]["suspend"] = json!(false);
     apply(client, &operator).await?;
-    let api = widgets(client, "v1", "default").await?;
     until_contains(r#""seen":99"#, async || {
         Ok(api.get("old").await?.data.to_string())
     })

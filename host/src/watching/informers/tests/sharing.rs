@@ -160,6 +160,11 @@ async fn a_follower_gets_its_own_denial_and_lists_after_an_expiry() {
         listing(&mut events).await[1..],
         ["init", "listed a", "done"]
     );
+    fixture.cut(Some(Fault::Gone));
+    assert_eq!(
+        listing(&mut events).await[1..],
+        ["init", "listed a", "done"]
+    );
 }
 
 #[tokio::test(start_paused = true)]

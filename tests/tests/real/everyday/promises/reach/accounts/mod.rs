@@ -1,7 +1,7 @@
 //! Sites with an account on an outside server, which is slow, loses responses, and may or may not honor idempotency keys.
 //!
-//! When a Site is ready, the server holds what its handler last asked for, exactly once, or an Event has said that it may not. A server that
-//! is declared to ignore keys never gets a duplicate.
+//! When a Site is ready, the server holds what its handler last asked for, exactly once, or an Event has said that it may not. A server never
+//! gets a duplicate, unless it is declared to honor keys.
 
 mod cleanups;
 mod renewals;
@@ -59,6 +59,7 @@ async fn play(seed: u64) -> Result<()> {
             Trouble::Large(dice.pick(&[1, 100_000, 2_000_000])),
             Trouble::Error,
             Trouble::Down,
+            Trouble::Status(dice.pick(&[302, 307, 401, 404, 409])),
             Trouble::Slow(40),
             Trouble::Slow(3),
             Trouble::LostResponse,
@@ -66,7 +67,7 @@ async fn play(seed: u64) -> Result<()> {
             Trouble::Gateway,
             Trouble::Overloaded,
         ];
-        scene.expect(&[dice.pick(&troubles[..if is_definite { 5 } else { troubles.len() }])]);
+        scene.expect(&[dice.pick(&troubles[..if is_definite { 6 } else { troubles.len() }])]);
         scene.server.state().ping = dice.pick(&[None, Some(Trouble::Error), Some(Trouble::Down)]);
         match dice.below(5) {
             // Each Site arrives in troubled times.
@@ -125,7 +126,7 @@ async fn play(seed: u64) -> Result<()> {
         );
         ensure!(condition.starts_with("Ready"), "{report}");
         ensure!(
-            users == 1 || users > 1 && keys != "Ignored" && has_warning("create"),
+            users == 1 || users > 1 && keys == "Honored" && has_warning("create"),
             "{report}"
         );
         ensure!(

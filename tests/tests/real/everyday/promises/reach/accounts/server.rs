@@ -33,6 +33,8 @@ pub enum Trouble {
     Overloaded,
     /// The server responds with 500, which it replays if it honors keys.
     Error,
+    /// The server refuses it with this status, and does not remember its key.
+    Status(u16),
     /// The connection is refused.
     Down,
     /// A creation has no effect, and the server says so inside a 200.
@@ -158,6 +160,9 @@ impl Server {
                     .exchange
                     .set_left(Some(trouble != Some(Trouble::Down)));
                 return lost();
+            }
+            if let Some(Trouble::Status(status)) = trouble {
+                return Ok(response(status, "{}", &[]));
             }
             let key = &scope.idempotency_key;
             let known = state

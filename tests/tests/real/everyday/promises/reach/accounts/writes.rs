@@ -99,25 +99,83 @@ async fn a_person_gets_past_a_replayed_error_and_repeats_no_success() -> Result<
 
 #[tokio::test(start_paused = true)]
 async fn a_retry_repeats_a_marked_look_up_and_names_an_unmarked_one() -> Result<()> {
-    for (look_up, users) in [("MarkedPost", 1), ("Post", 2)] {
+    for (look_up, is_ready) in [("MarkedPost", true), ("Post", false)] {
         let scene = start("").await?;
         scene.expect(&[Trouble::LostResponse]);
         scene.site("ada", json!({"lookUp": look_up})).await?;
         pass(20).await;
-        ensure!(scene.is_ready("ada").await? && scene.server.users("ada") == users);
+        ensure!(scene.is_ready("ada").await? == is_ready && scene.server.users("ada") == 1);
         let warnings = scene.events("OutcomeUnknown", "ada").await?.concat();
-        ensure!(warnings.contains("may have taken effect"), "{warnings}");
-        ensure!(
-            warnings.contains("`repeatable`") == (users == 2),
-            "{warnings}"
-        );
+        ensure!(is_ready || warnings.contains("`writes`"), "{warnings}");
     }
     Ok(())
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_creation_after_a_look_up_has_a_new_key_after_a_success_and_a_restart() -> Result<()> {
+    let mut scene = start("Honored").await?;
+    scene.site("ada", json!({})).await?;
+    pass(10).await;
+    scene.server.state().users.clear();
+    scene.restart(true).await?;
+    pass(10).await;
+    ensure!(scene.server.users("ada") == 1 && distinct(scene.server.keys(CREATE)) == 2);
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_url_ends_an_answer_but_no_doubt() -> Result<()> {
+    for (troubles, creations) in [
+        (&[Trouble::Rejected], 2),
+        (&[Trouble::LostResponse], 1),
+    ] {
+        let scene = start("").await?;
+        scene.expect(troubles);
+        scene.site("ada", json!({"lookUp": "None"})).await?;
+        pass(20).await;
+        let api = scene.stage.api(CONFIGURATOR).await?;
+        let mut endpoints = api.get("sites").await?.data["spec"]["endpoints"].take();
+        endpoints[0]["url"] = json!("https://other.example");
+        let patch = Patch::Merge(json!({"spec": {"endpoints": endpoints}}));
+        api.patch("sites", &PatchParams::default(), &patch).await?;
+        pass(60).await;
+        ensure!(scene.server.keys(CREATE).len() == creations, "{troubles:?}");
+        ensure!(scene.is_ready("ada").await? == (creations == 2));
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_resync_keeps_an_answer_that_its_run_has_yet_to_use() -> Result<()> {
+    let scene = Scene::start(Value::Null, json!({"watch": {"resyncPeriod": "1m"}}), ONE).await?;
+    scene.set_source(1).await?;
+    scene.server.state().refuses_settings = true;
+    let spec = json!({"lookUp": "None", "source": "source"});
+    scene.site("ada", spec).await?;
+    pass(900).await;
+    ensure!(scene.server.keys("PUT").len() > 5 && scene.server.users("ada") == 1);
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_resend_that_matches_nothing_starts_no_run() -> Result<()> {
+    let scene = start("").await?;
+    scene.site("ada", json!({"lookUp": "None"})).await?;
+    pass(10).await;
+    scene.resend("ada", "craete").await?;
+    pass(10).await;
+    let refusals = scene.events("ResendRefused", "sites").await?;
+    ensure!(refusals.concat().contains("craete") && scene.server.users("ada") == 1);
+    scene.resend("ada", "create").await?;
+    pass(10).await;
+    let starts = scene.events("ResendStarted", "sites").await?;
+    ensure!(starts.len() == 1 && scene.server.users("ada") == 2);
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_retry_repeats_the_look_up_of_an_earlier_phase_and_none_of_its_writes() -> Result<()> {
-    let scene = Scene::start(Value::Null, chain(&["look", "make"]), ONE).await?;
+    let scene = Scene::start(json!("Honored"), chain(&["look", "make"]), ONE).await?;
     scene.expect(&[Trouble::LostRequest; 5]);
     scene.expect(&[Trouble::LostResponse]);
     scene.site("ada", json!({})).await?;
