@@ -77,7 +77,7 @@ export class Result<T = any> {
   readonly objectsJson: Json<T>[];
   /** Returns the first document, or `undefined` if the object does not exist. Throws like `succeeded` for any other failure. */
   readonly found: T | undefined;
-  /** Returns the HTTP response. Throws like `succeeded`, or with a fatal error if this was not an HTTP request. */
+  /** Returns the HTTP response, also that of a refused write whose error you catch. Without one, throws like `succeeded`. */
   readonly response: HttpResponse;
 
   /** Creates a test result for a request that succeeded. */

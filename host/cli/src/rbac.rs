@@ -243,7 +243,8 @@ async fn permissions(
             all.host.grant_conversion(&configurator, &watched);
         }
         let is_custom = configurator.watch.group.contains('.');
-        if (read.spec.webhooks.iter()).any(|it| it.covers("scale") || is_custom && it.omits_scale()) {
+        if (read.spec.webhooks.iter()).any(|it| it.covers("scale") || is_custom && it.omits_scale())
+        {
             all.host.grant_scale_path(&configurator, &watched);
             if configurator.service_account.is_none() {
                 all.host.grant_scaled_objects(&configurator, &watched);

@@ -25,7 +25,7 @@ pub fn watch_status(error: &watcher::Error) -> Option<u16> {
 #[derive(Debug, Default, Deserialize)]
 pub struct StatusBody {
     #[serde(default)]
-    message: String,
+    pub(crate) message: String,
     /// The machine-readable reason, such as `AlreadyExists`. It is empty if the server sent none.
     #[serde(default)]
     pub reason: String,

@@ -113,7 +113,8 @@ impl StartupGuard {
             transport::send(self.sessions.clone(), request).await
         };
         let probe = timeout(PROBE_TIMEOUT, probing).await;
-        let is_ready = matches!(probe, Ok(Ok(it)) if !matches!(it.status().as_u16(), 403 | 429 | 500..));
+        let is_ready =
+            matches!(probe, Ok(Ok(it)) if !matches!(it.status().as_u16(), 403 | 429 | 500..));
         if is_ready {
             self.doubt(|doubt| {
                 doubt.outage.take_if(|at| *at <= asked_at);

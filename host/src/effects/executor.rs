@@ -400,8 +400,9 @@ impl Executor {
                 let refusal = (response.as_ref().ok()).and_then(|response| {
                     let http = response.http_response.as_ref()?;
                     let is_judged = !effect::only_reads(&request.operation) || sending.is_unseen;
-                    (is_judged && !request.is_declarative)
-                        .then(|| effect::status::fault_of(&request.operation, http, self.clock.now()))?
+                    (is_judged && !request.is_declarative).then(|| {
+                        effect::status::fault_of(&request.operation, http, self.clock.now())
+                    })?
                 });
                 if let Operation::Http(_) = request.operation {
                     let ended = (&response, refusal.as_ref());
@@ -422,7 +423,10 @@ impl Executor {
                     Err(fault) => {
                         let is_final = Repetition::of_step(step) == Some(Repetition::Never)
                             && sending.findings.lock().lost.contains(&request.name);
-                        submit(operation, Some(super::declarative::without_resend(fault, is_final)))
+                        submit(
+                            operation,
+                            Some(super::declarative::without_resend(fault, is_final)),
+                        )
                     }
                     Ok(response) => {
                         match status::check(&request.operation, &response, self.clock.now()) {

@@ -172,9 +172,8 @@ impl Effects {
     /// Fails if the config store cannot be read.
     pub(crate) async fn has_write(&self, uids: &[String], request: &str) -> Result<bool, Fault> {
         let name = writes::name_digest(request);
-        let is_own = |key: &str| {
-            (uids.iter()).any(|uid| key.starts_with(&format!("{}{uid}/", self.prefix)))
-        };
+        let is_own =
+            |key: &str| (uids.iter()).any(|uid| key.starts_with(&format!("{}{uid}/", self.prefix)));
         let entries = self.store.scan(&self.prefix).await?;
         Ok(entries.iter().any(|(key, text)| {
             WriteRecord::at(key, text).is_some_and(|record| {
@@ -302,7 +301,9 @@ impl Effects {
         let record_at = |key: &String, text: &String| WriteRecord::at(key, text);
         // A resync must not end the cause of a run that has yet to use its answers, which a server may show only once.
         let is_tick = |origin: RunOrigin| matches!(origin.trigger, RunTrigger::Tick { .. });
-        let has_answer = |(key, text): (&String, &String)| record_at(key, text).is_some_and(|it| it.has_answer());
+        let has_answer = |(key, text): (&String, &String)| {
+            record_at(key, text).is_some_and(|it| it.has_answer())
+        };
         if let Some(record) = &mut record
             && record.trigger == trigger.digest
             && !trigger.is_same(&record.trigger, record.scheduled_at)

@@ -1,7 +1,7 @@
 //! Recordings of runs. A recording is a file from which you can replay a run's calls bit for bit.
 
-pub(crate) mod answers;
-mod backlog;
+mod answers;
+pub(crate) mod backlog;
 mod charts;
 pub(crate) mod format;
 mod format_1;

@@ -21,7 +21,10 @@ const INQUIRY_PAUSE: Duration = Duration::from_secs(5);
 pub(crate) async fn run_steps<P: Performer>(performer: &mut P, mut step: Step) -> P::End {
     // A cleanup that its set holds may report a status, but sends no write.
     let mut held_until = None;
-    if matches!(step, Step::Call(_)) && performer.run().is_cleanup() && performer.set_run().is_some() {
+    if matches!(step, Step::Call(_))
+        && performer.run().is_cleanup()
+        && performer.set_run().is_some()
+    {
         match Box::pin(delete_members(performer, Moment::BeforeCleanup)).await {
             ControlFlow::Continue(SetOutcome::Ready(_)) => {}
             ControlFlow::Continue(SetOutcome::Waiting { wake_at }) => held_until = Some(wake_at),

@@ -44,7 +44,10 @@ impl MemberActions<'_> {
         while let Some((key, (uid, ttl))) = set.due_expiries.first_key_value() {
             let entry = set.desired.as_ref().and_then(|all| all.entry_of(key));
             if let Some(kind) = entry.and_then(|(_, entry)| entry.kind.as_ref()) {
-                let (requests, fields) = (MemberRequests { run: self.run }, json!({"spec": {TTL: ttl}}));
+                let (requests, fields) = (
+                    MemberRequests { run: self.run },
+                    json!({"spec": {TTL: ttl}}),
+                );
                 let amending = requests.amend((key, kind), &fields, uid)?;
                 match super::stores::if_found(self.send(key, &amending).await) {
                     Err(fault) if fault.kind.is_outage() => return Err(fault),

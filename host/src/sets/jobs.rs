@@ -115,9 +115,8 @@ impl LiveSet {
             self.observe_failure(key, (object, ttl), &job.object);
         }
         let has_ended = is_complete || has_failed(object).is_some();
-        let due = (job.ttl).filter(|ttl| {
-            has_ended && digest == Some(&job.digest) && ttl_of(object) != Some(*ttl)
-        });
+        let due = (job.ttl)
+            .filter(|ttl| has_ended && digest == Some(&job.digest) && ttl_of(object) != Some(*ttl));
         let mut has_changed = match due {
             Some(ttl) => {
                 let uid = field::text(object, "/metadata/uid").to_owned();

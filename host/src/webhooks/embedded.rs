@@ -30,7 +30,11 @@ impl Webhooks for Registry {
 
     fn admits_subresource(&self, group: &str, kind: &str, subresource: &str) -> bool {
         let all = self.of_kind(group, kind);
-        (all.iter()).any(|it| Hook::ALL.into_iter().any(|hook| it.covers(hook, subresource)))
+        (all.iter()).any(|it| {
+            Hook::ALL
+                .into_iter()
+                .any(|hook| it.covers(hook, subresource))
+        })
     }
 
     fn admit<'a>(
@@ -101,7 +105,10 @@ impl Registry {
                     continue;
                 };
                 let is_covered = (write.subresource).is_none_or(|name| handlers.covers(hook, name));
-                if !(is_first || outdated.contains(&index)) || !is_covered || !selects(handlers, spec, write) {
+                if !(is_first || outdated.contains(&index))
+                    || !is_covered
+                    || !selects(handlers, spec, write)
+                {
                     continue;
                 }
                 match self.review(handlers, hook, spec, write).await {

@@ -1,8 +1,10 @@
 //! What an operator gets without asking: a failure shows, an effect happens once, and a secret is its own.
 
 use std::fs;
+use std::process::Command;
 
 use anyhow::Result;
+use configurator_tests::endpoint::serve_raw;
 use serde_json::{Value, json};
 
 use crate::short_form::{Operator, assert_prints};
@@ -89,7 +91,10 @@ fn a_refused_last_backup_keeps_the_members() -> Result<()> {
 
 #[test]
 fn a_failed_write_of_a_group_fails_the_run() -> Result<()> {
-    for (option, failures) in [("", json!(["shop"])), (", on_error='drop-error'", json!([]))] {
+    for (option, failures) in [
+        ("", json!(["shop"])),
+        (", on_error='drop-error'", json!([])),
+    ] {
         let body = format!(
             "return Output(request('put', http.send('PUT', 'https://api.example/a'), group_by='all'{option}))"
         );
@@ -179,23 +184,42 @@ fn an_adoption_keeps_the_other_keys_of_a_secret() -> Result<()> {
 #[test]
 fn a_recording_hides_a_credential_in_the_answer_to_a_write() -> Result<()> {
     const KEY: &str = "sk9Xq2LmV7tRb4WzN8cYd3Hf";
-    let body = "key = cluster.send('create', http.post('https://api.example/keys')).response.json()['value']\n\
-        cluster.send('grant', http.send('PUT', 'https://api.example/grants', body=key))";
-    let operator = operator("reads: []", body)?;
-    let http = json!([
-        {"method": "POST", "url": "*", "status": 201, "body": json!({"value": KEY}).to_string()},
-        {"method": "PUT", "url": "*", "status": 400},
-    ]);
-    let scenario = json!({"http": http, "expect": {"failures": ["shop"]}});
-    let simulation = operator.simulate(&scenario.to_string())?;
-    assert_prints(simulation.args("--record runs"), true, &[]);
-    let pattern = format!("{}/runs/**/*.json", operator.0.path().display());
-    let files: Vec<_> = glob::glob(&pattern)?.collect::<Result<_, _>>()?;
-    assert!(!files.is_empty());
-    for file in files {
-        assert!(!fs::read_to_string(&file)?.contains(KEY), "{file:?}");
-        assert_prints(operator.program("replay").arg(&file), true, &[]);
-    }
+    let server = serve_raw(|path| {
+        let (status, body) = match path == "/keys" {
+            true => (201, json!({"value": KEY}).to_string()),
+            false => (400, String::new()),
+        };
+        let length = body.len();
+        Some(
+            format!(
+                "HTTP/1.1 {status} -\r\nconnection: close\r\ncontent-length: {length}\r\n\r\n{body}"
+            )
+            .into(),
+        )
+    });
+    let server = server.trim_start_matches("http://");
+    let body = format!(
+        "{IMPORTS}key = cluster.send('create', http.post('http://{server}/keys')).response.json()['value']\n\
+        cluster.send('grant', http.send('PUT', 'http://{server}/grants', body=key))"
+    );
+    let fields = format!(
+        "reads: [], retry: {{maxAttempts: 2}}, capabilities: {{http: [{{hosts: ['{server}'], methods: ['*']}}]}}"
+    );
+    let operator = Operator::python(&fields, &body)?;
+    let host = (operator.program("run"))
+        .args("-f configurator.yaml --until-settled --record runs")
+        .env(
+            "CONFIGURATOR_HTTP_INTERNAL_HOSTS",
+            format!("[\"{server}\"]"),
+        );
+    assert_prints(host, false, &["responded with 400"]);
+    let search = |text: &str| {
+        let mut grep = Command::new("grep");
+        grep.args(["-rq", text, "runs"]).current_dir(&operator.0);
+        grep.status().unwrap().success()
+    };
+    assert!(search("/grants") && !search(KEY));
+    assert_prints(operator.program("replay").arg("runs"), true, &[]);
     Ok(())
 }
 

@@ -215,7 +215,9 @@ impl Expectation {
             (format!("{kind}/{name}"), without_secret(object))
         }));
         let body = json!({"function": self.function, "params": self.params, "state": state});
-        let post = Http::post(url).only_reads().header("content-type", "application/json");
+        let post = Http::post(url)
+            .only_reads()
+            .header("content-type", "application/json");
         let response = client.http(name, post.body(body.to_string()))?;
         Ok(
             match (response.status, serde_json::from_str(&response.text)) {

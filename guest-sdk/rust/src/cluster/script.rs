@@ -6,7 +6,9 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::fake_exec::{FakeExec, SentCommand, head};
-use crate::bindings::configurator::handler::requests::{HttpRequest, KubernetesResourceRequest, KubernetesVerb};
+use crate::bindings::configurator::handler::requests::{
+    HttpRequest, KubernetesResourceRequest, KubernetesVerb,
+};
 use crate::discovery::Kind;
 use crate::kubernetes::Resource;
 use crate::pods::EXEC;

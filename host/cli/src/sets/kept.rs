@@ -61,7 +61,10 @@ pub(super) async fn list(client: &Client, namespace: &str) -> anyhow::Result<Lis
                 let Some(noted) = note.and_then(|note| released::owner_in(note)) else {
                     continue;
                 };
-                let (owner, key) = (owners.get(noted).map_or(noted, String::as_str), key_of(object));
+                let (owner, key) = (
+                    owners.get(noted).map_or(noted, String::as_str),
+                    key_of(object),
+                );
                 if kind == "PersistentVolumeClaim" && is_used(client, &key, &workloads).await {
                     continue;
                 }

@@ -150,9 +150,7 @@ pub async fn approve(
             ))
         }
         (_, Some(held)) => Ok(held.approval()),
-        (Some(named), None) if named.contains("..") => {
-            Ok(named.to_owned())
-        }
+        (Some(named), None) if named.contains("..") => Ok(named.to_owned()),
         (_, None) => Err(format!(
             "no revision of {key} waits after a rehearsal; if `configurator status {key}` asks for an approval, run the command that it shows"
         )),

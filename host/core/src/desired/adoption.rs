@@ -60,7 +60,9 @@ pub fn earlier_deployers<'a>(
 pub fn disown_other_keys(managed_fields: &mut Value, set: &str, desired: &Value) {
     let is_desired = |name: &str| {
         let key = name.strip_prefix("f:").unwrap_or(name);
-        ["data", "stringData"].iter().any(|part| desired.get(part).and_then(|it| it.get(key)).is_some())
+        ["data", "stringData"]
+            .iter()
+            .any(|part| desired.get(part).and_then(|it| it.get(key)).is_some())
     };
     let records = managed_fields.as_array_mut().into_iter().flatten();
     for record in records.filter(|record| text(record, "/manager") == set) {

@@ -240,9 +240,12 @@ impl Start {
             (_, Stable::Other, true) => Self::Rejected,
             (_, Stable::Other, false) => Self::Gradually,
             (_, _, true) => Self::RejectedAlone,
-            (Strategy::Rehearsed { is_approved: false } | Strategy::Canary { is_approved: false }, Stable::Unfit | Stable::Lost, false) => {
-                Self::Unrehearsed
-            }
+            (
+                Strategy::Rehearsed { is_approved: false }
+                | Strategy::Canary { is_approved: false },
+                Stable::Unfit | Stable::Lost,
+                false,
+            ) => Self::Unrehearsed,
             (_, Stable::None | Stable::Unfit | Stable::Lost, false) => Self::AtOnce,
         }
     }
@@ -352,7 +355,11 @@ mod tests {
             assert_eq!(Substitute::of(refused), expected, "{row}");
         }
         assert_eq!(
-            Start::of(Strategy::Canary { is_approved: false }, Stable::Other, false),
+            Start::of(
+                Strategy::Canary { is_approved: false },
+                Stable::Other,
+                false
+            ),
             Start::Gradually
         );
         assert_eq!(
@@ -391,7 +398,11 @@ mod tests {
         for stable in [Stable::Unfit, Stable::Lost, Stable::Other] {
             assert_eq!(Start::of(Strategy::AtOnce, stable, true), Start::AtOnce);
             assert_ne!(Start::of(unapproved, stable, false), Start::AtOnce);
-            for strategy in [Strategy::Canary { is_approved: false }, unapproved, approved] {
+            for strategy in [
+                Strategy::Canary { is_approved: false },
+                unapproved,
+                approved,
+            ] {
                 assert!(matches!(
                     Start::of(strategy, stable, true),
                     Start::Rejected | Start::RejectedAlone
@@ -402,7 +413,11 @@ mod tests {
         assert_eq!(Start::of(approved, Stable::Other, false), Start::Gradually);
         assert_eq!(Start::of(unapproved, Stable::None, false), Start::AtOnce);
         assert_eq!(
-            [false, true].map(|is_approved| Start::of(Strategy::Canary { is_approved }, Stable::Unfit, false)),
+            [false, true].map(|is_approved| Start::of(
+                Strategy::Canary { is_approved },
+                Stable::Unfit,
+                false
+            )),
             [Start::Unrehearsed, Start::AtOnce]
         );
     }

@@ -372,7 +372,8 @@ impl Run {
 
     /// Ends an attempt that has not failed, and keeps only its writes.
     pub(super) fn keep_only_writes(&mut self) {
-        self.successes.retain(|_, (operation, _)| is_write(operation));
+        self.successes
+            .retain(|_, (operation, _)| is_write(operation));
         let (outside, position) = (&mut self.outside, self.position);
         outside.answers.retain(|(phase, _), _| *phase < position);
         (outside.attempt, outside.kept_reads) = (Attempt::default(), 0);

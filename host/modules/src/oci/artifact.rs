@@ -136,7 +136,14 @@ impl Artifact {
             ..OciImageManifest::default()
         };
         let text = serde_json::to_vec(&manifest).unwrap_or_default();
-        (Self { text, index: None, layer }, config)
+        (
+            Self {
+                text,
+                index: None,
+                layer,
+            },
+            config,
+        )
     }
 
     /// Reads a manifest.
@@ -172,7 +179,11 @@ impl Artifact {
             urls: None,
             ..layer.clone()
         };
-        Ok(Self { text, index: None, layer })
+        Ok(Self {
+            text,
+            index: None,
+            layer,
+        })
     }
 
     /// Adds the index through which the reference leads to the manifest.

@@ -33,7 +33,11 @@ pub(super) fn challenges(headers: &HeaderMap) -> Vec<Challenge> {
                 && let Some(realm) = parameter("realm")
             {
                 let (service, scope) = (parameter("service"), parameter("scope"));
-                found.push(Challenge::Token { realm, service, scope });
+                found.push(Challenge::Token {
+                    realm,
+                    service,
+                    scope,
+                });
             }
         }
     }
@@ -57,11 +61,15 @@ mod tests {
         check_challenge(r#"Basic realm="tests""#, expect!["[Password]"]);
         check_challenge(
             r#"bearer realm="https://a/token",service="a, b",scope="c""#,
-            expect![[r#"[Token { realm: "https://a/token", service: Some("a, b"), scope: Some("c") }]"#]],
+            expect![[
+                r#"[Token { realm: "https://a/token", service: Some("a, b"), scope: Some("c") }]"#
+            ]],
         );
         check_challenge(
             r#"Bearer realm="https://a/token", Basic realm="b""#,
-            expect![[r#"[Token { realm: "https://a/token", service: None, scope: None }, Password]"#]],
+            expect![[
+                r#"[Token { realm: "https://a/token", service: None, scope: None }, Password]"#
+            ]],
         );
         for invalid in ["", "Bearer", r#"Bearer realm="#, "Digest nonce=x", "\"\""] {
             check_challenge(invalid, expect!["[]"]);

@@ -107,7 +107,10 @@ impl Login {
         let mut best: Option<((usize, bool), &Entry)> = None;
         for (key, entry) in &configuration.auths {
             let scope = normalize_key(key);
-            let rank = (scope.split_once('/').map_or(0, |it| it.1.len()), !scope.contains('*'));
+            let rank = (
+                scope.split_once('/').map_or(0, |it| it.1.len()),
+                !scope.contains('*'),
+            );
             if covers(&scope, registry, repository) && best.is_none_or(|(best, _)| best < rank) {
                 best = Some((rank, entry));
             }
@@ -166,9 +169,11 @@ fn covers(scope: &str, registry: &str, repository: &str) -> bool {
     // As in the kubelet, a `*` matches within one label of the host.
     let is_host = patterns.clone().count() == labels.clone().count()
         && host.split_once(':').map(|it| it.1) == registry.split_once(':').map(|it| it.1)
-        && (patterns.zip(labels)).all(|(pattern, label)| configurator_core::glob::matches(pattern, label));
+        && (patterns.zip(labels))
+            .all(|(pattern, label)| configurator_core::glob::matches(pattern, label));
     let rest = repository.strip_prefix(path);
-    is_host && (path.is_empty() || rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/')))
+    is_host
+        && (path.is_empty() || rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/')))
 }
 
 fn login(entry: &Entry) -> Result<Option<Login>, LoginError> {
@@ -228,7 +233,11 @@ mod tests {
     fn a_star_matches_within_one_label_of_the_host() {
         let text = r#"{"auths": {"*.example.com": {"auth": "bWU6YTpi"}}}"#;
         check(text, "eu.example.com/a", expect!["me a:b"]);
-        for other in ["example.com/a", "a.b.example.com/a", "eu.example.com:5000/a"] {
+        for other in [
+            "example.com/a",
+            "a.b.example.com/a",
+            "eu.example.com:5000/a",
+        ] {
             check(text, other, expect!["no login"]);
         }
     }

@@ -354,8 +354,16 @@ impl Transport {
         }
         for challenge in challenges(response.headers()) {
             match (challenge, self.login.credentials()) {
-                (Challenge::Token { realm, service, scope }, _) => {
-                    let token = self.token(&realm, service.as_deref(), scope.as_deref(), permission);
+                (
+                    Challenge::Token {
+                        realm,
+                        service,
+                        scope,
+                    },
+                    _,
+                ) => {
+                    let token =
+                        self.token(&realm, service.as_deref(), scope.as_deref(), permission);
                     return token.await.map(Some);
                 }
                 (Challenge::Password, Credentials::User { name, password }) => {

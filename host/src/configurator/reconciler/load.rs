@@ -166,7 +166,10 @@ pub(super) async fn load(
     let scale = ScaleCover::of(&host.client, &declared.spec, &configurator, &watched).await;
     let scale = scale.map_err(|error| {
         let error = configurator_cluster::objects::describe_error(&error);
-        Refusal::temporary(Reason::CheckFailed, format!("spec.webhooks.validate: {error}"))
+        Refusal::temporary(
+            Reason::CheckFailed,
+            format!("spec.webhooks.validate: {error}"),
+        )
     })?;
     let is_loaded = |text: &ModuleBytes| {
         text.digest() == module.digest()

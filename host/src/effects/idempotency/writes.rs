@@ -211,7 +211,9 @@ impl Effects {
             let open_record = |known: &RunEffects, uid: &String| {
                 let object = known.objects.get(uid)?;
                 let text = object.entries.get(&format!("{}{name}", object.prefix))?;
-                WriteRecord::at(&name, text)?.holds_back().then(|| text.clone())
+                WriteRecord::at(&name, text)?
+                    .holds_back()
+                    .then(|| text.clone())
             };
             let holder = (members.iter()).find(|it| open_record(known, &it.uid).is_some());
             let Some(RunMember { uid, .. }) = holder.or(members.first()) else {
@@ -333,7 +335,8 @@ impl Effects {
             let result = results
                 .iter()
                 .find(|result| result.request_name == write.name);
-            let has_arrived = |it: &&RequestResult| it.error.is_none() || it.http_response.is_some();
+            let has_arrived =
+                |it: &&RequestResult| it.error.is_none() || it.http_response.is_some();
             let texts = match result.filter(has_arrived).filter(|_| !is_old) {
                 // The request has not left the host, or not as a new one.
                 None => write.before.clone(),

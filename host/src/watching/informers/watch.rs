@@ -123,7 +123,9 @@ impl<K: Resource + Clone + DeserializeOwned + Debug + Send + 'static> Watch<K> {
             stream::unfold(Some(events), |events| async {
                 let mut events = events?;
                 let event = events.next().await?;
-                let has_expired = event.as_ref().is_err_and(|it| watch_status(it) == Some(410));
+                let has_expired = event
+                    .as_ref()
+                    .is_err_and(|it| watch_status(it) == Some(410));
                 Some((event, (!has_expired).then_some(events)))
             })
         });

@@ -397,7 +397,10 @@ async fn a_configurator_that_may_write_keys_to_memory_only_cleans_up() -> Result
     site.allows_keys = false;
     let world = site.start_unsettled().await?;
     tokio::time::sleep(Duration::from_mins(1)).await;
-    assert_eq!(condition(&world, "Stalled").await?["reason"], "StoreInMemory");
+    assert_eq!(
+        condition(&world, "Stalled").await?["reason"],
+        "StoreInMemory"
+    );
     assert_eq!(condition(&world, "Ready").await?["status"], "False");
     assert!(site.things.api.get_opt("old").await?.is_none());
     assert!(!site.outputs().await?.concat().contains("new"));

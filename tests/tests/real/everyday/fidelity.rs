@@ -132,7 +132,10 @@ async fn a_null_in_a_secret_is_refused() -> Result<()> {
         .owner("web", json!([{"name": "a", "object": object}]))
         .await?;
     let failure = scene.failure("web").await?;
-    ensure!(failure.contains("null") && failure.contains("password"), "{failure}");
+    ensure!(
+        failure.contains("null") && failure.contains("password"),
+        "{failure}"
+    );
     scene.world.stop().await
 }
 

@@ -106,7 +106,10 @@ async fn a_retry_repeats_a_marked_look_up_and_names_an_unmarked_one() -> Result<
         pass(20).await;
         ensure!(scene.is_ready("ada").await? == is_ready && scene.server.users("ada") == 1);
         let warnings = scene.events("OutcomeUnknown", "ada").await?.concat();
-        ensure!(is_ready || warnings.contains("`writes`"), "{warnings}");
+        ensure!(
+            is_ready || warnings.contains("waits for a person"),
+            "{warnings}"
+        );
     }
     Ok(())
 }
@@ -125,10 +128,7 @@ async fn a_creation_after_a_look_up_has_a_new_key_after_a_success_and_a_restart(
 
 #[tokio::test(start_paused = true)]
 async fn a_new_url_ends_an_answer_but_no_doubt() -> Result<()> {
-    for (troubles, creations) in [
-        (&[Trouble::Rejected], 2),
-        (&[Trouble::LostResponse], 1),
-    ] {
+    for (troubles, creations) in [(&[Trouble::Rejected], 2), (&[Trouble::LostResponse], 1)] {
         let scene = start("").await?;
         scene.expect(troubles);
         scene.site("ada", json!({"lookUp": "None"})).await?;
