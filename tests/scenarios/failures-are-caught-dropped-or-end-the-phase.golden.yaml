@@ -2,7 +2,8 @@ end:
   config:
     basic/grouped-2: "2"
     basic/seen: "[{\"body\":null,\"error\":\"ResourceConflict\",\"name\":\"caught\",\"objects\":[],\"status\":null},{\"body\":null,\"error\":\"ResourcePermission\",\"name\":\"grouped-1\",\"objects\":[],\"status\":null},{\"body\":null,\"error\":null,\"name\":\"grouped-2\",\"objects\":[\"{\\\"key\\\":\\\"basic/grouped-2\\\",\\\"value\\\":\\\"2\\\"}\"],\"status\":null}]"
-  events: []
+  events:
+  - "RunFailed: ResourcePermission: injected by the scenario"
   objects: []
   secrets: []
 runs:
@@ -34,6 +35,6 @@ runs:
         put basic seen: "[{\"body\":null,\"error\":\"ResourceConflict\",\"name\":\"caught\",\"objects\":[],\"status\":null},{\"body\":null,\"error\":\"ResourcePermission\",\"name\":\"grouped-1\",\"objects\":[],\"status\":null},{\"body\":null,\"error\":null,\"name\":\"grouped-2\",\"objects\":[\"{\\\"key\\\":\\\"basic/grouped-2\\\",\\\"value\\\":\\\"2\\\"}\"],\"status\":null}]"
       name: seen
   ends:
-  - succeeded
+  - "failed permanently at attempt 1: ResourcePermission: injected by the scenario"
   objects:
   - Added default/web

@@ -33,3 +33,5 @@ faults:
   - {request: caught, kind: ResourceConflict}
   - {request: dropped, kind: ResourceConflict}
   - {request: grouped-1, kind: ResourcePermission}
+# The next phase sees the failure of the grouped write, and the run fails afterwards.
+expect: {failures: [default/web]}

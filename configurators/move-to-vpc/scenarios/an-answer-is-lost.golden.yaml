@@ -585,12 +585,14 @@ runs:
       secret: get cloud-key
     - body: "{\"ip\":null,\"subnetId\":\"new-a\"}"
       headers:
+        configurator-repeatable: "true"
         content-type: application/json
         idempotency-key: 77cdc072c422a57ee42448d092901753/InFlight/cloneENIs/eni-2/0
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: POST https://api.cloud.example.org/interfaces
       name: eni-2
+      onError: CatchError
   ends:
   - succeeded
   objects:
@@ -723,12 +725,14 @@ runs:
       secret: get cloud-key
     - body: "{}"
       headers:
+        configurator-repeatable: "true"
         content-type: application/json
         idempotency-key: 77cdc072c422a57ee42448d092901753/InFlight/detachENIs/eni-2/0
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: POST https://api.cloud.example.org/interfaces/eni-2/detach
       name: eni-2
+      onError: CatchError
   ends:
   - succeeded
   objects:
@@ -798,12 +802,14 @@ runs:
       secret: get cloud-key
     - body: "{\"ip\":null,\"subnetId\":\"new-a\",\"vpcId\":\"vpc-new\"}"
       headers:
+        configurator-repeatable: "true"
         content-type: application/json
         idempotency-key: 77cdc072c422a57ee42448d092901753/InFlight/migrateInstances/ins-1/0
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: POST https://api.cloud.example.org/instances/ins-1/migrate
       name: ins-1
+      onError: CatchError
   ends:
   - succeeded
   objects:
@@ -873,12 +879,14 @@ runs:
       secret: get cloud-key
     - body: "{\"instanceId\":\"ins-1\",\"interfaceIds\":[\"eni-9\"]}"
       headers:
+        configurator-repeatable: "true"
         content-type: application/json
         idempotency-key: 77cdc072c422a57ee42448d092901753/InFlight/attachENIs/ins-1/0
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: POST https://api.cloud.example.org/attachments
       name: ins-1
+      onError: CatchError
   ends:
   - succeeded
   objects:
@@ -948,12 +956,14 @@ runs:
       secret: get cloud-key
     - body: "{}"
       headers:
+        configurator-repeatable: "true"
         content-type: application/json
         idempotency-key: 77cdc072c422a57ee42448d092901753/InFlight/unbindEIPs/eip-1/0
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: POST https://api.cloud.example.org/addresses/eip-1/unbind
       name: eip-1
+      onError: CatchError
   ends:
   - succeeded
   objects:
@@ -1050,6 +1060,7 @@ runs:
         x-secret-key: "[redacted]"
       http: POST https://api.cloud.example.org/addresses/eip-1/bind
       name: eip-1
+      onError: CatchError
   ends:
   - "failed permanently at attempt 1: HttpUnavailable: the connection broke off"
   objects:

@@ -642,12 +642,14 @@ runs:
       secret: get cloud-key
     - body: "{\"ip\":\"10.0.1.11\",\"subnetId\":\"new-a\"}"
       headers:
+        configurator-repeatable: "true"
         content-type: application/json
         idempotency-key: 77cdc072c422a57ee42448d092901753/InFlight/cloneENIs/eni-2/0
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: POST https://api.cloud.example.org/interfaces
       name: eni-2
+      onError: CatchError
   ends:
   - succeeded
   objects:
@@ -714,12 +716,14 @@ runs:
       secret: get cloud-key
     - body: "{\"ip\":\"10.0.1.11\",\"subnetId\":\"new-a\"}"
       headers:
+        configurator-repeatable: "true"
         content-type: application/json
         idempotency-key: 77cdc072c422a57ee42448d092901753/InFlight/cloneENIs/eni-2/0
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: POST https://api.cloud.example.org/interfaces
       name: eni-2
+      onError: CatchError
   ends:
   - succeeded
   objects:
@@ -897,12 +901,14 @@ runs:
       secret: get cloud-key
     - body: "{}"
       headers:
+        configurator-repeatable: "true"
         content-type: application/json
         idempotency-key: 77cdc072c422a57ee42448d092901753/InFlight/detachENIs/eni-2/0
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: POST https://api.cloud.example.org/interfaces/eni-2/detach
       name: eni-2
+      onError: CatchError
   ends:
   - succeeded
   objects:
@@ -1002,12 +1008,14 @@ runs:
       secret: get cloud-key
     - body: "{\"ip\":\"10.0.1.10\",\"subnetId\":\"new-a\",\"vpcId\":\"vpc-new\"}"
       headers:
+        configurator-repeatable: "true"
         content-type: application/json
         idempotency-key: 77cdc072c422a57ee42448d092901753/InFlight/migrateInstances/ins-1/0
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: POST https://api.cloud.example.org/instances/ins-1/migrate
       name: ins-1
+      onError: CatchError
   ends:
   - succeeded
   objects:
@@ -1107,12 +1115,14 @@ runs:
       secret: get cloud-key
     - body: "{\"instanceId\":\"ins-1\",\"interfaceIds\":[\"eni-9\"]}"
       headers:
+        configurator-repeatable: "true"
         content-type: application/json
         idempotency-key: 77cdc072c422a57ee42448d092901753/InFlight/attachENIs/ins-1/0
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: POST https://api.cloud.example.org/attachments
       name: ins-1
+      onError: CatchError
   ends:
   - succeeded
   objects:
@@ -1212,12 +1222,14 @@ runs:
       secret: get cloud-key
     - body: "{}"
       headers:
+        configurator-repeatable: "true"
         content-type: application/json
         idempotency-key: 77cdc072c422a57ee42448d092901753/InFlight/unbindEIPs/eip-1/0
         x-secret-id: AKID
         x-secret-key: "[redacted]"
       http: POST https://api.cloud.example.org/addresses/eip-1/unbind
       name: eip-1
+      onError: CatchError
   ends:
   - succeeded
   objects:
@@ -1315,6 +1327,7 @@ runs:
         x-secret-key: "[redacted]"
       http: POST https://api.cloud.example.org/addresses/eip-1/bind
       name: eip-1
+      onError: CatchError
   ends:
   - succeeded
   objects:

@@ -128,8 +128,12 @@ impl<'a> Cloud<'a> {
         let post = Http::post(self.url(path))
             .header("content-type", "application/json")
             .header("idempotency-key", idempotency_key)
-            .repeatable()
             .body(serde_json::to_vec(body)?);
+        // The public address service ignores the key, and would bind an address twice.
+        let post = match path.ends_with("/bind") {
+            true => post,
+            false => post.repeatable(),
+        };
         Ok(self.authenticated(name, post).catch_error())
     }
 

@@ -157,11 +157,11 @@ fn an_operation_is_started_once_polled_and_restarted_after_a_failure() {
     check(
         &starting,
         expect![[r#"
-        key: secret get cloud-key
-        eni-2: http POST https://cloud/interfaces
-        Outcome::Again(None)
-        {"plan":{"moves":[{"instance":"ins-1","subnet":"new-a","ip":"10.0.0.9","interfaces":[{"old":"eni-2","subnet":"new-a","ip":"10.0.0.9"}]}]},"objects":{"eni-2":{"requested":0}}}
-    "#]],
+            key: secret get cloud-key
+            eni-2: http POST https://cloud/interfaces, on-error catch-error
+            Outcome::Again(None)
+            {"plan":{"moves":[{"instance":"ins-1","subnet":"new-a","ip":"10.0.0.9","interfaces":[{"old":"eni-2","subnet":"new-a","ip":"10.0.0.9"}]}]},"objects":{"eni-2":{"requested":0}}}
+        "#]],
     );
     // The host lost the response, so the handler repeats the request with the same idempotency key.
     let repeated = entry(clone, &starting, vec![key()]).unwrap();
@@ -198,11 +198,11 @@ fn an_operation_is_started_once_polled_and_restarted_after_a_failure() {
     check(
         &restarted,
         expect![[r#"
-        key: secret get cloud-key
-        eni-2: http POST https://cloud/interfaces
-        Outcome::Again(None)
-        {"plan":{"moves":[{"instance":"ins-1","subnet":"new-a","ip":"10.0.0.9","interfaces":[{"old":"eni-2","subnet":"new-a","ip":"10.0.0.9"}]}]},"objects":{"eni-2":{"requested":1}}}
-    "#]],
+            key: secret get cloud-key
+            eni-2: http POST https://cloud/interfaces, on-error catch-error
+            Outcome::Again(None)
+            {"plan":{"moves":[{"instance":"ins-1","subnet":"new-a","ip":"10.0.0.9","interfaces":[{"old":"eni-2","subnet":"new-a","ip":"10.0.0.9"}]}]},"objects":{"eni-2":{"requested":1}}}
+        "#]],
     );
     let succeeded = json!({"state": "SUCCEEDED", "result": {"id": "eni-9", "ip": "10.0.0.9"}});
     let succeeded = RequestResult::responded("eni-2", 200, succeeded);

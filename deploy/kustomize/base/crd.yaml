@@ -1855,8 +1855,8 @@ spec:
                     properties:
                       approved:
                         description: >-
-                          The upgrade that may proceed although its rehearsal holds it, as
-                          `status.rollout.message` names it. `configurator rollout approve` sets it.
+                          The upgrade that may proceed although the hosts hold it, as the status names
+                          it. `configurator rollout approve` sets it.
                         nullable: true
                         type: string
                       attempt:
@@ -2102,8 +2102,8 @@ spec:
                       properties:
                         approved:
                           description: >-
-                            The upgrade that may proceed although its rehearsal holds it, as
-                            `status.rollout.message` names it. `configurator rollout approve` sets it.
+                            The upgrade that may proceed although the hosts hold it, as the status names
+                            it. `configurator rollout approve` sets it.
                           nullable: true
                           type: string
                         attempt:
@@ -2839,7 +2839,7 @@ spec:
                       catchUp:
                         description: |-
                           Runs the last tick that an object has missed during a restart, a hand-over or a suspension. The host records each object's last tick
-                          in the config store. Defaults to `false`.
+                          in the config store. Defaults to `true`.
                         nullable: true
                         type: boolean
                       cron:
@@ -2935,7 +2935,7 @@ spec:
                       subresources:
                         description: |-
                           The subresources whose updates also call the handler, with the whole object: `scale`, `status`, and for Pods, `ephemeralcontainers`
-                          and `resize`. An empty list ends the warning that `scale` bypasses a validator.
+                          and `resize`. A validator of a custom kind also gets `scale`, unless the list is empty.
                         items:
                           type: string
                         maxItems: 4
@@ -3005,7 +3005,7 @@ spec:
                       subresources:
                         description: |-
                           The subresources whose updates also call the handler, with the whole object: `scale`, `status`, and for Pods, `ephemeralcontainers`
-                          and `resize`. An empty list ends the warning that `scale` bypasses a validator.
+                          and `resize`. A validator of a custom kind also gets `scale`, unless the list is empty.
                         items:
                           type: string
                         maxItems: 4
@@ -5815,8 +5815,8 @@ spec:
                     properties:
                       approved:
                         description: >-
-                          The upgrade that may proceed although its rehearsal holds it, as
-                          `status.rollout.message` names it. `configurator rollout approve` sets it.
+                          The upgrade that may proceed although the hosts hold it, as the status names
+                          it. `configurator rollout approve` sets it.
                         nullable: true
                         type: string
                       attempt:
@@ -6062,8 +6062,8 @@ spec:
                       properties:
                         approved:
                           description: >-
-                            The upgrade that may proceed although its rehearsal holds it, as
-                            `status.rollout.message` names it. `configurator rollout approve` sets it.
+                            The upgrade that may proceed although the hosts hold it, as the status names
+                            it. `configurator rollout approve` sets it.
                           nullable: true
                           type: string
                         attempt:
@@ -6799,7 +6799,7 @@ spec:
                       catchUp:
                         description: |-
                           Runs the last tick that an object has missed during a restart, a hand-over or a suspension. The host records each object's last tick
-                          in the config store. Defaults to `false`.
+                          in the config store. Defaults to `true`.
                         nullable: true
                         type: boolean
                       cron:
@@ -6895,7 +6895,7 @@ spec:
                       subresources:
                         description: |-
                           The subresources whose updates also call the handler, with the whole object: `scale`, `status`, and for Pods, `ephemeralcontainers`
-                          and `resize`. An empty list ends the warning that `scale` bypasses a validator.
+                          and `resize`. A validator of a custom kind also gets `scale`, unless the list is empty.
                         items:
                           type: string
                         maxItems: 4
@@ -6965,7 +6965,7 @@ spec:
                       subresources:
                         description: |-
                           The subresources whose updates also call the handler, with the whole object: `scale`, `status`, and for Pods, `ephemeralcontainers`
-                          and `resize`. An empty list ends the warning that `scale` bypasses a validator.
+                          and `resize`. A validator of a custom kind also gets `scale`, unless the list is empty.
                         items:
                           type: string
                         maxItems: 4

@@ -1,7 +1,7 @@
 end:
   config: {}
   events:
-  - "AttemptFailed: the host retries after ResourceGeneric: phase \"cleanup\": the handler returned an error: the endpoint responded with the status 503"
+  - "AttemptFailed: the host retries after ResourceMutation: DELETE endpoint://users: the server responded with 503"
   objects: []
   secrets: []
 runs:
@@ -98,15 +98,6 @@ runs:
     requests:
     - http: DELETE endpoint://users/ada
       name: send#delete
-  - attempt: 1
-    fault: "the handler returned an error: the endpoint responded with the status 503"
-    phase: cleanup
-  chain: deletion
-  ends:
-  - "restarted: ResourceGeneric: phase \"cleanup\": the handler returned an error: the endpoint responded with the status 503"
-  objects:
-  - Deleted default/ada
-- calls:
   - again: at once
     attempt: 2
     phase: cleanup
@@ -120,6 +111,7 @@ runs:
       secret: delete accounts/ca5dc712-7763-48c8-91b9-23e62ed59fea
   chain: deletion
   ends:
+  - "resent: ResourceMutation: DELETE endpoint://users: the server responded with 503"
   - succeeded
   objects:
   - Deleted default/ada

@@ -336,6 +336,7 @@ mod tests {
 
     #[test]
     fn a_path_is_appended_to_the_base_url() {
+        assert!(check(&get("/C#-team"), &rules("shop")).is_err());
         for (rest, expected) in [
             ("", ""),
             ("?a=../b", "?a=../b"),

@@ -94,12 +94,6 @@ impl PlannedStep {
             && !self.request.is_declarative
             && self.writes()
     }
-
-    /// Returns whether this step may change something that outlives a namespace.
-    #[must_use]
-    pub fn has_effect_beyond(&self, namespace: &str) -> bool {
-        matches!(&self.action, PlannedAction::Send(sent) if self.is_effect() && !sent.is_inside(namespace))
-    }
 }
 
 impl Plan {

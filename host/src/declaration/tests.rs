@@ -206,22 +206,6 @@ fn a_configurator_stays_in_its_namespace() {
 }
 
 #[test]
-fn a_machine_refuses_fresh_numbers() {
-    let machine = json!({"initial": "Idle", "phases": [{"name": "Idle", "stable": true}]});
-    check(
-        |object| {
-            json_patch::merge(
-                &mut object["spec"],
-                &json!({"chain": null, "machine": machine, "secureRandom": "Fresh"}),
-            )
-        },
-        expect![
-            "spec.secureRandom: cannot be Fresh in a machine, whose entries keep their numbers; draw new values in a phase that the machine enters again"
-        ],
-    );
-}
-
-#[test]
 fn a_stored_configurator_may_omit_its_own_namespace() {
     let stored = "
 metadata: {name: a, namespace: team}

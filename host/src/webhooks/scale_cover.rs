@@ -6,11 +6,11 @@ use std::time::Duration;
 use configurator_cluster::impersonation::acting_as;
 use configurator_core::configurator::Configurator;
 use configurator_resource::ConfiguratorSpec;
+use configurator_tasks::clock::SharedClock;
 use kube::Client;
 
 use super::scale;
 use crate::declaration::permissions::{Permissions, WatchedResource};
-use crate::host_context::HostContext;
 use crate::tenancy::permissions::is_allowed;
 
 /// The interval at which the host checks whether a custom kind has gained or lost the subresource.
@@ -67,14 +67,19 @@ impl ScaleCover {
 
 impl CustomValidator {
     /// Waits until the cover differs from `known`.
-    pub(crate) async fn changed(self, host: Arc<HostContext>, known: ScaleCover) -> ScaleCover {
+    pub(crate) async fn changed(
+        self,
+        client: Client,
+        clock: SharedClock,
+        known: ScaleCover,
+    ) -> ScaleCover {
         let interval = match known {
             ScaleCover::Bypassed(_) => BYPASSED_INTERVAL,
             ScaleCover::Needless | ScaleCover::Implied => INTERVAL,
         };
         loop {
-            host.clock.sleep(interval).await;
-            match self.cover(&host.client).await {
+            clock.sleep(interval).await;
+            match self.cover(&client).await {
                 Ok(cover) if cover != known => return cover,
                 Ok(_) | Err(_) => {}
             }

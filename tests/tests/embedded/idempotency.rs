@@ -23,14 +23,18 @@ use tokio::sync::watch;
 fn sender_configurator(endpoint: &Endpoint, body: &str) -> Value {
     let send = json!({
         "name": "send",
-        "http": {"method": "POST", "url": format!("http://{}/", endpoint.authority()), "body": body},
+        "http": {"method": "POST", "url": "endpoint://api", "body": body},
     });
-    configurator::scripted(
+    let mut sender = configurator::scripted(
         "sender",
         json!({"apiVersion": "v1", "kind": "ConfigMap", "labelSelector": {"matchLabels": {"handled": "yes"}}}),
         json!({"requests": [send]}),
         json!({"http": [{"hosts": [endpoint.authority()], "methods": ["POST"]}]}),
-    )
+    );
+    let url = format!("http://{}/", endpoint.authority());
+    sender["spec"]["endpoints"] =
+        json!([{"name": "api", "url": url, "idempotencyKeys": "Honored"}]);
+    sender
 }
 
 fn object(name: &str, value: &str) -> Value {
@@ -477,9 +481,7 @@ async fn fresh_numbers_survive_a_restart_until_their_run_succeeds() -> Result<()
     endpoint.drop_responses(true);
     let world = start(&endpoint, servers.clone()).await?;
     world.apply(&declared).await?;
-    world
-        .apply(&object("web", &format!("http://{}/", endpoint.authority())))
-        .await?;
+    world.apply(&object("web", "endpoint://api")).await?;
     endpoint.requests(1).await;
     world.kill().await?;
     endpoint.drop_responses(false);

@@ -75,15 +75,17 @@ fn a_write_fails_by_its_status_unless_the_handler_asks_for_it() -> Result<()> {
 }
 
 #[test]
-fn a_refused_last_backup_keeps_the_members() -> Result<()> {
+fn a_refused_last_backup_is_sent_again() -> Result<()> {
     let body = "backup = request('backup', http.post('https://api.example/backups'))\n\
-        return Output().desired(desired_set(desired_entry('a', config_map('a', seen='yes') | {'metadata': {'name': 'a', 'namespace': 'default'}}), pre_terminate=[backup]))";
+        return Output().desired(desired_set(desired_entry('a', config_map('a') | {'metadata': {'name': 'a', 'namespace': 'default'}}), pre_terminate=[backup]))";
     let manages = "manages: [{apiVersion: v1, kind: ConfigMap, namespaces: [default]}]";
-    let member = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"namespace": "default", "name": "a"}});
+    let member =
+        json!({"apiVersion": "v1", "kind": "ConfigMap", "namespace": "default", "name": "a"});
+    // A response that answers no request fails the scenario.
     let scenario = json!({
-        "http": [{"url": "*", "status": 500}],
+        "http": [{"url": "*", "status": 500, "times": 2}, {"url": "*", "status": 201}],
         "steps": [{"delete": {"apiVersion": "v1", "kind": "Namespace", "name": "shop"}}],
-        "expect": {"objects": [member], "failures": ["shop"]},
+        "expect": {"absent": [member]},
     });
     assert_passes(&operator(manages, body)?, &scenario);
     Ok(())
@@ -225,7 +227,7 @@ fn a_recording_hides_a_credential_in_the_answer_to_a_write() -> Result<()> {
 
 #[test]
 fn until_settled_fails_for_an_object_that_has_failed_or_waits() -> Result<()> {
-    let waits = "return desired(a=entry(config_map('a'), ready_when='false'))";
+    let waits = "return desired(a=entry(config_map('a'), ready_when=dict(expression='false')))";
     for (body, counts) in [
         ("raise HandlerError('no', fatal=True)", "1 failed"),
         (waits, "0 failed, 1 waiting"),

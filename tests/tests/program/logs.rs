@@ -113,7 +113,8 @@ spec:
     let lines: Vec<String> = logged.lines().map(line).collect();
     expect![[r#"
         WARN configurator::guest: well\n2026-01-31T08:00:00Z ERROR configurator_host: forged\x1b[2J configurator="forger" object="default" phase="root" run=RUN fields=""
-        WARN configurator_host::worker::failures: the object has failed; the host processes it again at its next change or resync configurator=forger object=default fault=ResourceGeneric: bad\n✓ forger default succeeded\r\u{1b}[2J failures=1"#]]
+        WARN configurator_host::worker::failures: the object has failed; the host processes it again at its next change or resync configurator=forger object=default fault=ResourceGeneric: bad\n✓ forger default succeeded\r\u{1b}[2J failures=1
+        some objects are not done: forger (1 failed, 0 waiting); `configurator status` and `configurator sets list -A` say why"#]]
     .assert_eq(&lines.join("\n"));
     Ok(())
 }

@@ -112,8 +112,8 @@ spec:
   watch: {{apiVersion: v1, kind: Namespace, fieldSelector: metadata.name=default}}
   module: {{file: scripted.wasm}}
   chain: {{phases: [{{name: root}}]}}
-  parameters: {{root: {{requests: [{{name: ask, http: {{method: POST, url: "http://{server}/"}}}}]}}}}
-  capabilities: {{http: [{{hosts: ["{server}"], methods: [POST]}}]}}
+  parameters: {{root: {{requests: [{{name: ask, http: {{method: PUT, url: "http://{server}/"}}}}]}}}}
+  capabilities: {{http: [{{hosts: ["{server}"], methods: [PUT]}}]}}
 "#
     )
 }

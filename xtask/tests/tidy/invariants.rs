@@ -128,6 +128,7 @@ fn no_new_file_takes_unreadable_json_for_a_default() {
         expect![[r#"
             host/cluster/src/login/exec.rs
             host/cluster/src/login/oidc.rs
+            host/cluster/src/startup.rs
             host/resource/src/definitions.rs
             host/sinks/src/kubernetes/verbs.rs
             host/src/effects/dry_run/kubernetes.rs
@@ -323,6 +324,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/core/src/fault.rs
             host/core/src/plan.rs
             host/core/src/queue/outcomes.rs
+            host/core/src/run/grouped.rs
             host/core/src/run/leaf.rs
             host/core/src/run/outside.rs
             host/core/src/run/rounds.rs
@@ -350,8 +352,9 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/src/sets/inspection.rs
             host/src/sets/permissions.rs
             host/src/sets/pre_terminate.rs
+            host/src/sets/pre_terminate/guards.rs
             host/src/sets/recorder.rs
-            host/src/sets/set_run/deletion.rs
+            host/src/sets/set_run/protection.rs
             host/src/sets/set_run/reconcile.rs
             host/src/sets/stores/actions.rs
             host/src/sets/stores/mod.rs

@@ -37,7 +37,8 @@ fn only_the_listed_files_publish_without_a_redactor() {
             host/src/shards/election.rs
             host/src/webhooks/conversions.rs
             host/src/worker/failures.rs
-            host/src/worker/report.rs"#]],
+            host/src/worker/report.rs
+            host/src/worker/resends.rs"#]],
     );
 }
 

@@ -194,6 +194,7 @@ mod tests {
             in_cluster
             cluster_store.enabled
             cluster_store.namespace
+            keys_in_memory
             etcd.endpoints
             etcd.prefix
             etcd.ca

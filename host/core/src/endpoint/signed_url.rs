@@ -143,7 +143,6 @@ mod tests {
     #[test]
     fn a_request_cannot_be_ambiguous_or_bring_or_obtain_a_credential() {
         for (rest, body, reason) in [
-            ("/a#b", "", "fragment"),
             ("/a/%2e/b", "", "segment"),
             ("/a?b=%ff", "", "UTF-8"),
             ("/a?b&%58-Amz-Signature=1", "", "X-Amz-"),

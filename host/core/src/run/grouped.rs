@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::{DepartedMember, Run, Step};
+use crate::effect::{is_lost, is_repeatable};
 use crate::fault::{FaultKind, Reaction};
 use crate::plan::{Failure, Plan, keep_most_severe};
-use crate::request::{ObjectRef, OnError};
+use crate::request::{ObjectRef, OnError, Operation};
 use crate::result::RequestResult;
 
 /// The most severe failure of each object of a batch, or of the whole run.
@@ -19,12 +20,19 @@ impl Run {
         plan: &mut Arc<Plan>,
         results: &[RequestResult],
     ) -> GroupedFailures {
+        let is_once = self.leaf.as_ref().is_some_and(|leaf| leaf.entry.once);
         let mut all = GroupedFailures::new();
         for (index, result) in results.iter().enumerate() {
             let (Some(step), Some(fault)) = (plan.steps.get(index), &result.error) else {
                 continue;
             };
-            if !step.is_caught_by_group() || fault.kind == FaultKind::NotSent {
+            let response = result.http_response.as_ref();
+            // A handler that catches refusals must not take a lost write of `once` for one, and send it again.
+            let is_unknown = is_once
+                && !is_repeatable(&step.request.operation)
+                && matches!(step.request.operation, Operation::Http(_))
+                && is_lost(response.map(Some).ok_or(fault), None);
+            if !(step.is_caught_by_group() || is_unknown) || fault.kind == FaultKind::NotSent {
                 continue;
             }
             if !self.is_leaf() {

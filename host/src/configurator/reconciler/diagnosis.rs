@@ -66,7 +66,7 @@ impl Diagnosis {
     fn follow_scale(&mut self, host: &Arc<HostContext>) -> Option<String> {
         let (cover, validator) = self.scale.clone();
         if let (None, Some(validator)) = (&self.scale_probe, validator) {
-            let probing = validator.changed(host.clone(), cover.clone());
+            let probing = validator.changed(host.client.clone(), host.clock.clone(), cover.clone());
             self.scale_probe = Some(in_background(probing.boxed()));
         }
         match cover {

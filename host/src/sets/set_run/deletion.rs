@@ -194,10 +194,8 @@ impl SetRun<'_> {
         let is_protected = policy == TerminationPolicy::DoNotTerminate && !is_namespace;
         if is_early && (!is_protected || set.members.inventory().next().is_none()) {
             self.put(set, &inbox, AttemptEnd::Waiting(None));
-            // No member shows a set that its namespace ends.
-            let wake_at = Some(self.context.clock.now().after(CLEANUP_INTERVAL));
             return Ok(Deleting::Ended(match is_protected {
-                true => SetOutcome::Waiting { wake_at },
+                true => SetOutcome::Waiting { wake_at: None },
                 false => SetOutcome::Ready(Vec::new()),
             }));
         }

@@ -16,24 +16,18 @@ fn protects(policy: &str, owner: &RunMember) -> bool {
 }
 
 impl SetRun<'_> {
-    /// Returns whether a set that waits holds this plan of the cleanup, and says so. A namespace that is being deleted takes its contents
-    /// anyway, so only what reaches beyond it waits.
+    /// Returns whether a set that waits holds this plan of the cleanup, and says so. A namespace that is being deleted takes no Event.
     pub(crate) fn holds(&self, plan: &Plan) -> bool {
         let (sets, configurator) = (self.context.sets, self.context.run.configurator());
         let Some(owner) = self.context.run.members().first() else {
             return false;
         };
         let namespace = &owner.key.namespace;
-        let ending = sets.surroundings.terminating_uid(namespace);
-        let is_held = |step: &PlannedStep| match ending {
-            Some(_) => step.has_effect_beyond(namespace),
-            None => step.is_effect(),
-        };
-        if !plan.steps.iter().any(is_held) {
+        if !plan.steps.iter().any(PlannedStep::is_effect) {
             return false;
         }
         if (sets.last_policy(&owner.uid)).is_some_and(|policy| protects(&policy, owner)) {
-            match ending {
+            match sets.surroundings.terminating_uid(namespace) {
                 None => self.report_protection(owner),
                 Some(uid) => {
                     let object = (&*configurator.watch.kind, &owner.key);

@@ -213,9 +213,13 @@ impl SetRun<'_> {
             && request.set.termination_policy.is_none()
             && !set.stored.termination_policy.is_empty();
         if !keeps_policy && set.stored.termination_policy != termination {
+            // A policy also holds the cleanup of an owner without members.
+            let guards_cleanup = request.set.entries.is_empty()
+                && !run.configurator().deletion.phases.is_empty()
+                && (set.stored.exists() || termination != policy_text(None));
             set.stored.termination_policy = termination;
             // Save now, because a deletion after a restart can get the policy only from the inventory.
-            if !set.members.is_empty() {
+            if !set.members.is_empty() || guards_cleanup {
                 self.storage.save(&mut set).await?;
             }
         }

@@ -162,6 +162,10 @@ async fn a_request_without_a_response_is_sent_again_with_its_key_and_body(
 
     let fixture = unpack(commit)?;
     let client = serve(&fixture).await?;
+    // The oldest CRD would drop `idempotencyKeys`.
+    for definition in configurator_resource::definitions() {
+        configurator_tests::world::apply(&client, &definition).await?;
+    }
     let api = objects::api(
         &client,
         "configurator.dev/v1alpha1",
@@ -171,6 +175,7 @@ async fn a_request_without_a_response_is_sent_again_with_its_key_and_body(
     .await?;
     let mut endpoints = api.get("reports").await?.data["spec"]["endpoints"].take();
     endpoints[0]["url"] = json!(format!("http://{address}/reports"));
+    endpoints[0]["idempotencyKeys"] = json!("Honored");
     let patch = Patch::Merge(json!({"spec": {"endpoints": endpoints}}));
     api.patch("reports", &PatchParams::default(), &patch)
         .await?;

@@ -215,7 +215,8 @@ async fn a_leaf_with_once_waits_instead_of_ending_as_unknown() -> Result<()> {
             .await?;
         sleep(Duration::from_secs(1)).await;
     }
-    assert_eq!(server.requests().await, "0 429-60, 90 b, 180 a, 270 b");
+    // The refusal ends the first step, and the second waits for its turns.
+    assert_eq!(server.requests().await, "0 429-60, 90 a, 180 b");
     world.stop().await
 }
 

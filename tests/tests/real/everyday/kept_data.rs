@@ -365,9 +365,11 @@ async fn a_protection_holds_the_cleanup_until_it_is_lifted_with_any_cascade() ->
     ] {
         let scene = Scene::embedded("protected").await?;
         scene.with_cleanup(&scene.name).await?;
-        let set = |policy| json!({"entries": entries, "terminationPolicy": policy});
+        let set =
+            |policy| json!({"entries": entries, "allowEmpty": true, "terminationPolicy": policy});
         scene.owner_of_set("web", set("DoNotTerminate")).await?;
         scene.until_state("web", "Ready").await?;
+        let scene = scene.restart().await?;
         (scene.api("v1", "ConfigMap").await?.delete("web", &params)).await?;
         pass(60).await;
         assert_eq!(scene.config_map("cleaned").await?, None, "{entries}");
@@ -398,28 +400,22 @@ async fn a_protection_that_the_host_may_not_read_holds_the_cleanup() -> Result<(
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_protection_holds_up_a_namespace_only_for_a_cleanup_that_reaches_beyond_it() -> Result<()>
-{
-    for is_beyond in [true, false] {
-        let scene = Scene::embedded("ending").await?;
-        let target = if is_beyond { "default" } else { &scene.name };
-        scene.with_cleanup(target).await?;
-        let set = json!({"entries": [claim(None)], "terminationPolicy": "DoNotTerminate"});
-        scene.owner_of_set("web", set).await?;
-        scene.until_state("web", "Ready").await?;
-        let client = &scene.world.client;
-        let namespaces = Api::<Namespace>::all(client.clone());
-        (namespaces.delete(&scene.name, &DeleteParams::default())).await?;
-        pass(300).await;
-        let maps = Api::<ConfigMap>::namespaced(client.clone(), "default");
-        assert_eq!(maps.get_opt("cleaned").await?, None);
-        assert_eq!(namespaces.get_opt(&scene.name).await?.is_some(), is_beyond);
-        let events = Api::<Event>::namespaced(client.clone(), "default");
-        let events = json!(events.list(&Default::default()).await?.items).to_string();
-        assert_eq!(events.contains("DoNotTerminate"), is_beyond, "{events}");
-        scene.world.stop().await?;
-    }
-    Ok(())
+async fn a_protection_holds_a_cleanup_in_a_deleted_namespace_and_says_so() -> Result<()> {
+    let scene = Scene::embedded("ending").await?;
+    scene.with_cleanup("default").await?;
+    let set = json!({"entries": [claim(None)], "terminationPolicy": "DoNotTerminate"});
+    scene.owner_of_set("web", set).await?;
+    scene.until_state("web", "Ready").await?;
+    let client = &scene.world.client;
+    let namespaces = Api::<Namespace>::all(client.clone());
+    (namespaces.delete(&scene.name, &DeleteParams::default())).await?;
+    pass(300).await;
+    let maps = Api::<ConfigMap>::namespaced(client.clone(), "default");
+    assert_eq!(maps.get_opt("cleaned").await?, None);
+    let events = Api::<Event>::namespaced(client.clone(), "default");
+    let events = json!(events.list(&Default::default()).await?.items).to_string();
+    assert!(events.contains("DoNotTerminate"), "{events}");
+    scene.world.stop().await
 }
 
 #[tokio::test(start_paused = true)]

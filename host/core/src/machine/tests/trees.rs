@@ -44,7 +44,7 @@ fn the_children_of_a_serial_node_run_one_after_another() {
 }
 
 #[test]
-fn a_non_fatal_failure_is_retried_and_cancels_concurrent_leaves() {
+fn a_non_fatal_failure_is_retried_while_concurrent_leaves_continue() {
     let tree = parallel(
         "",
         vec![
@@ -60,7 +60,6 @@ fn a_non_fatal_failure_is_retried_and_cancels_concurrent_leaves() {
     check(
         &mut harness,
         expect![[r#"
-        abandon Work/a
         persist
         StepFailed { path: "Work/s/b", error: "oh no", failures: 1 }
     "#]],
@@ -73,7 +72,6 @@ fn a_non_fatal_failure_is_retried_and_cancels_concurrent_leaves() {
     check(
         &mut harness,
         expect![[r#"
-        enter Work/a 1/1 Retry
         enter Work/s/b 1/2 Retry
     "#]],
     );
@@ -395,7 +393,7 @@ fn the_stored_state_is_human_readable() {
     nodes["Work"]["state"]["p"]["state"] =
         json!({"b": failed(), "c": {"done": false, "startTime": started}});
     assert_eq!(memento.nodes, nodes);
-    expect![[r#"{"machine":{"visit":1,"token":3},"leaves":{"Work/a":{"entry":1,"data":{ "float": 1.0, "large": 12345678901234567890 },"output":null},"Work/p/b":{"turn":{"due":{"at":"1970-01-01T00:01:00.000Z","cause":"retry"}},"entry":1,"failures":1},"Work/p/c":{"turn":{"due":{"at":"1970-01-01T00:01:00.000Z","cause":"retry"}},"entry":1}}}"#]].assert_eq(memento.engine.as_str());
+    expect![[r#"{"machine":{"visit":1,"token":3},"leaves":{"Work/a":{"entry":1,"data":{ "float": 1.0, "large": 12345678901234567890 },"output":null},"Work/p/b":{"turn":{"due":{"at":"1970-01-01T00:01:00.000Z","cause":"retry"}},"entry":1,"failures":1},"Work/p/c":{"turn":{"running":{"token":2}},"entry":1}}}"#]].assert_eq(memento.engine.as_str());
     assert_eq!(memento.into_state().unwrap(), harness.state);
 }
 

@@ -78,7 +78,7 @@ runs:
     requests: []
     statuses:
     - args: 0
-      detail: 2026-01-31T09:00:00.000Z 4a3e2d397462eb08
+      detail: 2026-01-31T09:00:00.000Z cf49d07db0d800f1
       hasData: false
       kind: tick
   ends:
@@ -105,7 +105,7 @@ runs:
     requests: []
     statuses:
     - args: 0
-      detail: 2026-01-31T10:00:00.000Z 04b4b7a9977cf512
+      detail: 2026-01-31T10:00:00.000Z acbe602ecc5c0cf1
       hasData: false
       kind: tick
   ends:

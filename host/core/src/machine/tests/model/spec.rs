@@ -140,21 +140,13 @@ impl Spec {
     }
 
     /// Cancels these leaves, permanently or until `until`.
-    fn cancel(&mut self, paths: &[String], until: Option<Timestamp>) {
+    fn cancel(&mut self, paths: &[String]) {
         for path in paths {
-            let Some(leaf) = self.leaves.get_mut(path) else {
-                continue;
-            };
-            let cause = match &leaf.activity {
-                Activity::Idle => continue,
-                Activity::Running if leaf.is_sent => continue,
-                Activity::Ready(cause) | Activity::Due(_, cause) => cause,
-                Activity::Running | Activity::Waiting(..) => "retry",
-            };
-            leaf.activity = match until {
-                Some(at) => Activity::Due(at, cause),
-                None => Activity::Idle,
-            };
+            if let Some(leaf) = self.leaves.get_mut(path)
+                && !(leaf.activity == Activity::Running && leaf.is_sent)
+            {
+                leaf.activity = Activity::Idle;
+            }
         }
     }
 
@@ -200,7 +192,7 @@ impl Spec {
                 .is_some_and(|tree| self.has_succeeded(tree, &path));
             if self.next.is_some() || self.interrupted || fatal {
                 let leaves = Self::leaves_of(machine, &path);
-                self.cancel(&leaves, None);
+                self.cancel(&leaves);
                 if leaves
                     .iter()
                     .any(|path| self.leaf(path).activity == Activity::Running)

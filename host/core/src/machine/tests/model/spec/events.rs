@@ -109,7 +109,7 @@ impl Spec {
                         .map(|(other, _)| other.clone())
                         .filter(|other| other.starts_with(&format!("{path}/")))
                         .collect();
-                    self.cancel(&descendants, None);
+                    self.cancel(&descendants);
                     self.groups.get_mut(path).unwrap().has_own_failure = true;
                 }
                 continue;
@@ -257,11 +257,7 @@ impl Spec {
                     None if *is_fatal || is_exhausted || is_sent_once => {
                         Self::fail_permanently(leaf)
                     }
-                    None => {
-                        let leaves = Self::leaves_of(machine, &self.phase);
-                        self.cancel(&leaves, Some(now.after(delay)));
-                        self.leaves.get_mut(path).unwrap().activity = later;
-                    }
+                    None => leaf.activity = later,
                 }
             }
         }
@@ -304,7 +300,7 @@ impl Spec {
                 if self.is_sent(&leaves) {
                     return;
                 }
-                self.cancel(&leaves, None);
+                self.cancel(&leaves);
                 self.forget(&restart_phase);
                 if self.unfinished.as_ref() == Some(&restart_phase) {
                     self.unfinished = None;
@@ -358,7 +354,7 @@ impl Spec {
         if self.is_sent(&subtree) {
             return;
         }
-        self.cancel(&subtree, None);
+        self.cancel(&subtree);
         if node.is_leaf() {
             let leaf = self.leaves.entry(path.to_owned()).or_default();
             Self::clear_failure(leaf);

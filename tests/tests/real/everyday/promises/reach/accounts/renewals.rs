@@ -12,12 +12,10 @@ use crate::everyday::pass;
 const RELOAD: &str = "POST reloads/ada";
 const CREATE: &str = "POST users/ada";
 const FINE: Trouble = Slow(0);
-const KEYS: [Option<&str>; 3] = [Some("Ignored"), Some("Honored"), None];
+const KEYS: [Option<&str>; 2] = [Some("Ignored"), Some("Honored")];
 
 async fn start(keys: Option<&str>, troubles: &[Trouble], spec: Value) -> Result<Scene> {
     let scene = Scene::start(json!(keys), json!({}), &[""]).await?;
-    // A server may honor keys although nobody has said so.
-    scene.server.state().honors_keys = keys != Some("Ignored");
     scene.set_source(1).await?;
     scene.expect(troubles);
     scene.site("ada", spec).await?;
@@ -64,7 +62,7 @@ async fn a_reload_follows_each_changed_setting_once() -> Result<()> {
             let mut reloads = scene.reloads();
             let case = format!("{keys:?} {way} {last:?}: {before:?} {reloads:?}");
             // The change has asked for a further run. After a success, that sends each write again.
-            if (keys, last) == (Some("Ignored"), Some(Down)) {
+            if last.is_some() {
                 ensure!(before.len() <= 2, "{case}");
                 reloads.dedup();
             }
@@ -73,17 +71,10 @@ async fn a_reload_follows_each_changed_setting_once() -> Result<()> {
                 "{case}"
             );
             let events = scene.events("WriteRepeated", "ada").await?.concat();
-            let was_guarded =
-                keys != Some("Ignored") || last == Some(Down) || last.is_some() && way == "Sent";
             ensure!(
-                (events.contains("reload") && events.contains("setting")) == was_guarded,
+                (events.contains("reload") && events.contains("setting")) == last.is_some(),
                 "{case} {events}"
             );
-            if keys != Some("Ignored") {
-                scene.restart(true).await?;
-                pass(10).await;
-                ensure!(scene.reloads() == ["1", "2"], "{case}");
-            }
         }
     }
     Ok(())
@@ -207,7 +198,8 @@ async fn a_person_overrules_one_stored_answer_once() -> Result<()> {
 async fn an_answer_that_is_too_large_to_store_counts_as_lost() -> Result<()> {
     for size in [0, 100_000, 2_000_000] {
         let spec = json!({"lookUp": "None", "source": "source"});
-        let scene = start(Some("Ignored"), &[Large(size), Error], spec.clone()).await?;
+        let mut scene = start(Some("Ignored"), &[Large(size), Slow(20)], spec.clone()).await?;
+        scene.restart(true).await?;
         pass(30).await;
         let warnings = scene.events("OutcomeUnknown", "ada").await?.concat();
         let is_held = size > 100_000;
