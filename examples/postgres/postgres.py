@@ -191,7 +191,10 @@ def back_up(db: Object, cluster: Cluster) -> dict[str, Any]:
 
     def call(method: str, **options: Any) -> HttpResponse:
         # Under the name of an unanswered request, the host would send that request's body again.
-        response = attempt(cluster, f"{method} {md5.hexdigest()}", http.send(method, f"endpoint://store/{key}", **options)).response
+        result = cluster.send(f"{method} {md5.hexdigest()}", http.send(method, f"endpoint://store/{key}", **options), on_error=OnError.CATCH_ERROR)
+        if result.error and not result.error.status:
+            raise Problem(result.error.message)
+        response = result.response
         if response.status != 200:
             raise Problem(f"the store answered {method} with {response.status}; check `spec.backup` and its Secret")
         return response

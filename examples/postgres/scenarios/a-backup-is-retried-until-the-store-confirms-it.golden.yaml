@@ -20,7 +20,7 @@ effects:
             uid: uid-of(Postgres default/shop)
     - create secrets default/shop-web-login:
         data:
-          password: OGUyZGZlMDZmNjJlNjEwYzYxMDcyOTMxODYyYjA4YzE3YTZmN2IzZQ==
+          password: M2I2NjFkYmYxNzVjZDlmMmY3MTI4YzhhMjNkZDU4YWYxMzhjZWEwMA==
         metadata:
           annotations:
             example.com/rotated-at: "2026-01-31T08:00:00.000Z"
@@ -163,14 +163,7 @@ effects:
         - --lock-wait-timeout=20s
         container: postgres
         limitBytes: 8388608
-    - "PUT endpoint://store/default/shop/20260131T080004Z.sql":
-        body: |+
-          -- PostgreSQL database cluster dump complete
-          --
-          
-        headers:
-          content-md5: FT2xxZNn4jI02sARuivtlQ==
-          content-type: application/octet-stream
+    - "cannot PUT endpoint://store/default/shop/20260131T080004Z.sql": ResourceMutation
     - again: after 300s
     - "status, changed":
         ".conditions[0].message": the store answered PUT with 500; check `spec.backup` and its Secret
@@ -216,7 +209,7 @@ effects:
         body: |+
           -- PostgreSQL database cluster dump complete
           --
-          
+
         headers:
           content-md5: FT2xxZNn4jI02sARuivtlQ==
           content-type: application/octet-stream

@@ -131,7 +131,7 @@ effects:
         apiVersion: v1
         data:
           password: dGhlLWZpcnN0LW9uZQ==
-          pending: NjhiMWI0OTM4MTQ2OWQ3MTQzMTZkZTM1NzM1MDU2YTMyYjk5ZDcxOQ==
+          pending: NjFjYjYxNTJkOTlmNzlkYTNlNGQ4MDc1MDczNWI3ODM2YTAwYTk4YQ==
         kind: Secret
         metadata:
           annotations:
@@ -235,7 +235,7 @@ effects:
             FROM json_to_recordset(:'databases') AS wanted(name text, owner text) LEFT JOIN pg_database ON datname = name \gexec
           \echo synced
     - "replace secrets default/shop-postgres-login, changed":
-        .data.password: NjhiMWI0OTM4MTQ2OWQ3MTQzMTZkZTM1NzM1MDU2YTMyYjk5ZDcxOQ==
+        .data.password: NjFjYjYxNTJkOTlmNzlkYTNlNGQ4MDc1MDczNWI3ODM2YTAwYTk4YQ==
         .data.pending: (removed)
         .metadata.annotations.example.com/rotated-at: "2026-01-31T08:05:00.000Z"
         ".metadata.managedFields[1]":

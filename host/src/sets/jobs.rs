@@ -42,6 +42,23 @@ struct JobEntry {
     ttl: Option<u64>,
 }
 
+/// Returns whether a Pod of a Job may have begun its work. A Pod that runs is ready, unless it has an init container or a probe. One that
+/// cannot start must not hold up its correction.
+pub(super) fn may_be_working(job: &Value) -> bool {
+    let has = |count: &str| field::at(job, count).is_some_and(|count| count != 0);
+    let all = |name: &str| {
+        configurator_cluster::objects::items(job, &format!("/spec/template/spec/{name}"))
+    };
+    let has_probe = |it: &Value| {
+        it.get("readinessProbe")
+            .or(it.get("startupProbe"))
+            .is_some()
+    };
+    let works_unready =
+        !all("initContainers").is_empty() || all("containers").iter().any(has_probe);
+    has("/status/ready") || works_unready && has("/status/active")
+}
+
 impl CompiledSet {
     /// Lets the host recognize a Job without a receipt after its entry has gained dependencies or `on-immutable`. That happens when the host
     /// and the module are upgraded together. `returned` is the set as the handler returned it.

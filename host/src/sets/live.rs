@@ -446,8 +446,8 @@ impl LiveSet {
             (standing.rollout, standing.needs_repair) = (rollout, needs_repair);
             (standing.is_kept, standing.is_released) = (is_kept, is_released);
             (standing.needs_seal, standing.has_finished) = (needs_seal, has_finished);
-            standing.is_working = has_finished == Some(false)
-                && field::at(object, "/status/ready").is_some_and(|ready| ready != 0);
+            standing.is_working =
+                has_finished == Some(false) && super::jobs::may_be_working(object);
             standing.is_unseen &= is_unowned;
             standing.awaits_entry = awaits_entry;
             (standing.drain)

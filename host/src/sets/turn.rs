@@ -126,6 +126,14 @@ impl<'a> Attempt<'a> {
                 .into_iter()
                 .partition(Action::is_inventory_write);
             let has_records = !records.is_empty();
+            for action in &records {
+                // Someone else may have deleted a StatefulSet, and left its claims.
+                if let Action::Forget(key) = action
+                    && Holding::of(key) == Holding::Claims
+                {
+                    Box::pin(actions.record_left(key)).await?;
+                }
+            }
             must_save |= record_all(set, records)?;
             is_dirty |= has_records;
             if has_records {

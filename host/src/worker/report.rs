@@ -160,14 +160,21 @@ impl Worker {
         let lacks_store = self.parts.configurator.lacks_store;
         let rests = (self.parts.configurator.suspend || lacks_store) && report.is_listed;
         let unready_sets = (self.parts.context.sets.as_ref()).map_or(0, |sets| sets.unready());
+        let (mut failed, mut retrying) = (0, 0);
+        if report.is_settled && self.parts.context.machine.is_some() {
+            self.records().update_all(|_, record| {
+                failed += usize::from(record.position.as_ref().is_some_and(|it| it.has_failed));
+                retrying += usize::from(record.position.as_ref().is_some_and(|it| it.is_retrying));
+            });
+        }
         self.parts.reporter.publish(ReconcilerReport {
             is_bootstrapped: report.is_bootstrapped || rests,
             is_settled: report.is_settled,
             has_stalled_poll: report.has_stalled_poll,
-            failed: counts.failed,
+            failed: counts.failed.max(failed),
             waiting: match lacks_store {
                 true => counts.objects,
-                false => counts.delayed.max(unready_sets),
+                false => counts.delayed.max(unready_sets).max(retrying),
             },
         });
         self.reporting.reports.send_if_modified(|current| {

@@ -143,7 +143,7 @@ fn a_retry_gives_no_user_the_password_of_another() -> Result<()> {
 #[test]
 fn a_job_expires_only_after_its_result_and_is_not_pruned_while_it_works() -> Result<()> {
     let body = "name = namespace['metadata']['labels'].get('step', 'first')\n\
-        pod = dict(restartPolicy='Never', containers=[dict(name='main', image='a')])\n\
+        pod = dict(restartPolicy='Never', containers=[dict(name='main', image='a')], initContainers=[dict(name='dump', image='a')])\n\
         return desired(job=dict(apiVersion='batch/v1', kind='Job', metadata=dict(name=name), spec=dict(ttlSecondsAfterFinished=900, template=dict(spec=pod))))";
     let job = |name: &str, fields: Value| object("batch/v1", "Job", name, fields);
     let ttl = |name: &str, ttl: Value| json!({"objects": [job(name, json!({"spec": {"ttlSecondsAfterFinished": ttl}}))]});
@@ -153,7 +153,7 @@ fn a_job_expires_only_after_its_result_and_is_not_pruned_while_it_works() -> Res
     };
     let scenario = json!({
         "steps": [
-            {"status": job("first", json!({"status": {"active": 1, "ready": 1}}))},
+            {"status": job("first", json!({"status": {"active": 1, "ready": 0}}))},
             labeled("second"),
             {"expect": ttl("second", Value::Null)},
             complete("second"),
@@ -202,7 +202,8 @@ fn a_recording_hides_a_credential_in_the_answer_to_a_write() -> Result<()> {
     let server = server.trim_start_matches("http://");
     let body = format!(
         "{IMPORTS}key = cluster.send('create', http.post('http://{server}/keys')).response.json()['value']\n\
-        cluster.send('grant', http.send('PUT', 'http://{server}/grants', body=key))"
+        granted = cluster.send('grant', http.send('PUT', 'http://{server}/grants', body=key), on_error='catch-error')\n\
+        raise HandlerError(f'{{granted.response.status}} for {{key}}')"
     );
     let fields = format!(
         "reads: [], retry: {{maxAttempts: 2}}, capabilities: {{http: [{{hosts: ['{server}'], methods: ['*']}}]}}"
@@ -214,7 +215,7 @@ fn a_recording_hides_a_credential_in_the_answer_to_a_write() -> Result<()> {
             "CONFIGURATOR_HTTP_INTERNAL_HOSTS",
             format!("[\"{server}\"]"),
         );
-    assert_prints(host, false, &["responded with 400"]);
+    assert_prints(host, false, &["400 for [redacted]"]);
     let search = |text: &str| {
         let mut grep = Command::new("grep");
         grep.args(["-rq", text, "runs"]).current_dir(&operator.0);
@@ -222,6 +223,21 @@ fn a_recording_hides_a_credential_in_the_answer_to_a_write() -> Result<()> {
     };
     assert!(search("/grants") && !search(KEY));
     assert_prints(operator.program("replay").arg("runs"), true, &[]);
+    Ok(())
+}
+
+#[test]
+fn until_settled_fails_for_a_machine_that_has_failed_or_will_retry() -> Result<()> {
+    let machine = "reads: [], machine: {state: {in: ConfigMap}, phases: [{name: Work, handler: reconcile, onDone: End, onError: End}, {name: End, terminal: true}]}";
+    for (fatal, counts) in [("True", "1 failed"), ("False", "0 failed, 1 waiting")] {
+        let operator = operator(machine, &format!("raise HandlerError('no', fatal={fatal})"))?;
+        let host = operator.program("run");
+        assert_prints(
+            host.args("-f configurator.yaml --until-settled"),
+            false,
+            &[counts],
+        );
+    }
     Ok(())
 }
 

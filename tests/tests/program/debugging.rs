@@ -82,7 +82,9 @@ fn respond(url: &str) -> Option<Vec<u8>> {
 /// Runs a host that logs JSON, and serves its log. Writes the files `pod.log` and `pod-kubeconfig`.
 fn serve_log(sandbox: &Sandbox) -> Result<()> {
     let host = sandbox.program("run", "--modules modules --log-format json --until-settled");
-    let log = host.args(MANIFESTS).succeeds()?;
+    let printed = host.args(MANIFESTS).fails()?;
+    let (log, _) = printed.split_once("error: some objects").unwrap();
+    let log = log.to_owned();
     sandbox.write("pod.log", LOG.get_or_init(|| log))?;
     sandbox.write_kubeconfig(&endpoint::serve_raw(respond))?;
     fs::rename(sandbox.path("kubeconfig"), sandbox.path("pod-kubeconfig"))?;

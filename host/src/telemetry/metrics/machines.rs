@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use configurator_core::handler::Cause;
 use configurator_core::machine::action::MachineNotice;
 use configurator_core::machine::command::APPROVED;
 use configurator_core::machine::state::{LeafStatus, NodeState, State};
@@ -75,6 +76,10 @@ pub(crate) type Positions = Part<Option<Box<Position>>>;
 pub(crate) struct Position {
     phase: Box<str>,
     waits: Box<[Wait]>,
+    /// True if a phase has stopped and can resume, or if the newest phase with steps has failed.
+    pub(crate) has_failed: bool,
+    /// True if a step waits for its next attempt.
+    pub(crate) is_retrying: bool,
 }
 
 /// A value of the label `on`, and the start of the wait. The start is part of the stored state, so it survives a restart.
@@ -92,10 +97,25 @@ const WAITS: [&str; 6] = [
 impl Position {
     pub(crate) fn of(state: &State) -> Self {
         let mut waits = Vec::from_iter(interruption(state));
+        // A terminal phase ends the interruption, but the tree that led there keeps its result.
+        let newest = state.nodes.values().max_by_key(|root| root.visit);
+        let has_failed = !waits.is_empty() || newest.is_some_and(|root| root.fatal);
+        let mut is_retrying = false;
         if let Some(root) = state.root() {
-            root.for_each(&mut |node| waits.extend(wait_of(node)));
+            root.for_each(&mut |node| {
+                waits.extend(wait_of(node));
+                is_retrying |= matches!(
+                    node.leaf.status,
+                    LeafStatus::Due {
+                        cause: Cause::Retry,
+                        ..
+                    }
+                );
+            });
         }
         Self {
+            has_failed,
+            is_retrying,
             phase: state.phase.as_str().into(),
             waits: waits.into(),
         }

@@ -43,6 +43,8 @@ pub(crate) enum Source {
     Header(String),
     /// An HTTP body that may hand out a credential, as an OAuth login does.
     Login(Vec<u8>),
+    /// The body of the answer to an HTTP write, which may show a credential under any name.
+    Answer(String),
     /// The body of a TokenReview.
     Review(Document),
     /// Commands, and the documents that their handler has received.
@@ -136,6 +138,11 @@ impl Source {
     ) -> Vec<Self> {
         let mut sources = Vec::from_iter(requests.filter_map(|request| match &request.operation {
             Operation::Secret(secret) => secret.value.clone().map(Self::Stored),
+            Operation::Http(_) if !configurator_core::effect::only_reads(&request.operation) => {
+                let result = (results.iter()).find(|it| it.request_name == request.name)?;
+                let body = &result.http_response.as_ref()?.body;
+                Some(Self::Answer(String::from_utf8(body.clone()).ok()?))
+            }
             Operation::Exec(exec) => {
                 let result = results
                     .iter()
@@ -192,7 +199,7 @@ impl Source {
             | Self::Review(document)
             | Self::Output(document)
             | Self::Secret(document) => document.size(),
-            Self::Header(text) | Self::Failure(text) => text.len(),
+            Self::Header(text) | Self::Failure(text) | Self::Answer(text) => text.len(),
             Self::Commands(commands, received) => {
                 let arguments = commands
                     .iter()
@@ -234,6 +241,9 @@ pub(crate) fn is_container_output(document: &Document) -> bool {
         .iter()
         .any(|start| document.as_str().starts_with(start))
 }
+
+/// The number of texts in one answer that count as credentials. A long list of ids must not fill the redactor.
+const MAX_ANSWERED: usize = 256;
 
 type Found = Vec<(Reach, String)>;
 
@@ -278,6 +288,11 @@ impl Redactor {
                         &mut found,
                     );
                 }
+                // An id looks the same, and a status may need that.
+                Source::Answer(body) => found.extend(
+                    (commands::random_looking(body).take(MAX_ANSWERED))
+                        .map(|text| (Reach::Messages, text.to_owned())),
+                ),
                 Source::Review(review) => {
                     collect("", text(&review.to_value(), "/spec/token"), &mut found)
                 }

@@ -9,11 +9,19 @@ use super::fixture::{Fixture, LATEST, for_each_release, frozen};
 #[test]
 fn scenarios_match_their_golden_files() -> Result<()> {
     let fixture = Fixture::latest(&["embedded", "sources"])?;
-    // The changelog asks for this step, because an object that stops matching now gets its cleanup later.
-    let changed =
-        "checkout/tests/scenarios/a-finalizer-is-removed-when-its-object-stops-matching.yaml";
-    let update = fixture.program("simulate").arg(changed);
-    update.args("--modules modules --update").succeeds()?;
+    // The changelog asks for these steps: a later cleanup, a refused write, and a failed write of a group.
+    let grouped = "checkout/tests/scenarios/failures-are-caught-dropped-or-end-the-phase.yaml";
+    let text = fixture.read(grouped)?;
+    let caught = text.replace("groupBy: group", "groupBy: group, onError: catch");
+    std::fs::write(fixture.path(grouped), caught)?;
+    for changed in [
+        "checkout/tests/scenarios/a-finalizer-is-removed-when-its-object-stops-matching.yaml",
+        "checkout/examples/accounts",
+        grouped,
+    ] {
+        let update = fixture.program("simulate").arg(changed);
+        update.args("--modules modules --update").succeeds()?;
+    }
     // The frozen modules come first. Today's modules provide the webhooks and the simulated workloads.
     let simulate = fixture
         .program("simulate")

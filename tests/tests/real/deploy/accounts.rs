@@ -107,6 +107,7 @@ async fn the_account_operator_runs_under_the_printed_roles_without_seeing_its_to
         .arg("--record")
         .arg(recordings.path())
         .args("--log-format json --log debug --cluster-store=false")
+        .env("CONFIGURATOR_KEYS_IN_MEMORY", "true")
         .env(
             "CONFIGURATOR_HTTP_INTERNAL_HOSTS",
             format!("{address}=127.0.0.1"),

@@ -446,3 +446,27 @@ async fn a_key_stays_with_claims_that_the_host_has_never_seen() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_key_stays_with_the_claims_of_a_workload_that_someone_has_deleted() -> Result<()> {
+    let scene = Scene::embedded("deleted-by-hand").await?;
+    let entries = json!([database("1Gi"), login("1")]);
+    scene.owner("web", entries).await?;
+    pass(10).await;
+    scene.claim_of_database("earlier", json!([])).await?;
+    let owners = scene.api("v1", "ConfigMap").await?;
+    let suspend = async |value: Value| {
+        let patch = json!({"metadata": {"annotations": {"configurator.dev/suspend-set": value}}});
+        (owners.patch("web", &Default::default(), &kube::api::Patch::Merge(patch))).await
+    };
+    suspend(json!("true")).await?;
+    pass(10).await;
+    let workloads = scene.api(STATEFUL_SET.0, STATEFUL_SET.1).await?;
+    workloads.delete("db", &DeleteParams::background()).await?;
+    scene.delete_owner("web").await?;
+    pass(10).await;
+    suspend(Value::Null).await?;
+    scene.until_gone("web").await?;
+    assert!(scene.has(SECRET, "login").await?);
+    scene.world.stop().await
+}

@@ -64,7 +64,7 @@ async fn a_host_stays_in_memory_only_if_the_cluster_denies_access() -> Result<()
             &cluster.token("configurator", "configurator"),
         ),
     )?;
-    let in_memory = host().start()?;
+    let in_memory = host().env("CONFIGURATOR_KEYS_IN_MEMORY", "true").start()?;
     in_memory.until_stderr("configurator rbac --cluster-store")?;
     in_memory.until_stderr("a restart loses the state key")?;
     in_memory.until_printed("something other than a host")?;
