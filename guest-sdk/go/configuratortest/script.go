@@ -72,7 +72,9 @@ func (f *FakeCluster) http(request configurator.Request, call configurator.HTTPO
 	}
 	result, status := Responded(request.Name, response.Status, response.Body), int(response.Status)
 	result.HTTPResponse.Headers = f.Headers[key]
-	has := func(mark string) bool { return slices.Contains(call.Headers, [2]string{"configurator-repeatable", mark}) }
+	has := func(mark string) bool {
+		return slices.Contains(call.Headers, [2]string{"configurator-repeatable", mark})
+	}
 	onlyReads := !has("false") && (has("read") || slices.Contains([]string{"GET", "HEAD", "OPTIONS", "TRACE"}, call.Method))
 	if onlyReads || status/100 == 2 || slices.Contains([]string{"POST 303", "DELETE 404", "DELETE 410"}, fmt.Sprint(call.Method, " ", status)) {
 		return &result, nil
