@@ -47,6 +47,9 @@ async fn the_state_survives_kills_a_pause_and_the_uninstall() {
     scene.start().await;
     scene.finish_rollout("2", sets).await;
     scene.until_requests("/cleanup/a-visitor-0", 1).await;
+    scene.until_logged("an earlier request").await;
+    assert_eq!(scene.endpoint.count("/register/held"), sent);
+    scene.shell("configurator retry default/visitors");
     scene.until_requests("/register/held", sent + 1).await;
     scene
         .until_orders("held", "/status/phase", "Interrupted", 1)

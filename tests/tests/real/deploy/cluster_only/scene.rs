@@ -187,6 +187,15 @@ impl<'a> Scene<'a> {
         .unwrap();
     }
 
+    pub async fn until_logged(&self, text: &str) {
+        polling::until(text, WAIT_TIMEOUT, async || {
+            let mut hosts = self.hosts.iter();
+            Ok(hosts.any(|host| (host.stdout() + &host.stderr()).contains(text)))
+        })
+        .await
+        .unwrap();
+    }
+
     pub async fn until_orders(&self, group: &str, pointer: &str, text: &str, count: usize) {
         self.until_fields(
             &format!("{THINGS}?labelSelector=role=order,group={group}"),

@@ -49,7 +49,7 @@ async fn a_reload_follows_each_changed_setting_once() -> Result<()> {
         .flat_map(|keys| ["Sent", "Serial", "Graph"].map(|way| (keys, way)))
     {
         for last in [None, Some(Error), Some(Down)] {
-            let mut scene = start(keys, &[], json!({})).await?;
+            let scene = start(keys, &[], json!({})).await?;
             scene.server.state().ping = last;
             scene.site("ada", reloading(way)).await?;
             pass(3).await;
