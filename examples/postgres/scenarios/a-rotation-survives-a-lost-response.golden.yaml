@@ -131,7 +131,7 @@ effects:
         apiVersion: v1
         data:
           password: dGhlLWZpcnN0LW9uZQ==
-          pending: NjFjYjYxNTJkOTlmNzlkYTNlNGQ4MDc1MDczNWI3ODM2YTAwYTk4YQ==
+          pending: NDNmM2Q2NjU1MTQ3MDRmOTQ4ZTAyMTczZTQ1YTNlZjJkMjNmZWM4Mw==
         kind: Secret
         metadata:
           annotations:
@@ -235,7 +235,7 @@ effects:
             FROM json_to_recordset(:'databases') AS wanted(name text, owner text) LEFT JOIN pg_database ON datname = name \gexec
           \echo synced
     - "replace secrets default/shop-postgres-login, changed":
-        .data.password: NjFjYjYxNTJkOTlmNzlkYTNlNGQ4MDc1MDczNWI3ODM2YTAwYTk4YQ==
+        .data.password: NDNmM2Q2NjU1MTQ3MDRmOTQ4ZTAyMTczZTQ1YTNlZjJkMjNmZWM4Mw==
         .data.pending: (removed)
         .metadata.annotations.example.com/rotated-at: "2026-01-31T08:05:00.000Z"
         ".metadata.managedFields[1]":

@@ -123,7 +123,9 @@ export function judged({ requestName, operation, onError }, result) {
     return result;
   }
   const kind = [429, 502, 504, 520, 524].includes(status) ? 'http-unavailable' : 'resource-mutation';
-  result.toWire().error = Result.failed(requestName, kind, `the server responded with ${status}`, { status }).toWire().error;
+  const failed = Result.failed(requestName, kind, `the server responded with ${status}`, { status });
+  const [own, other] = /** @type {Untyped[]} */ ([result, failed]);
+  own.toWire().error = other.toWire().error;
   return onError === 'catch-error' ? result : result.succeeded();
 }
 

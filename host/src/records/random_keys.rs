@@ -42,6 +42,11 @@ impl RandomKeys {
         }
     }
 
+    /// Returns whether the host is meant to repeat exactly, so that no call gets a key.
+    pub(crate) const fn are_predictable(&self) -> bool {
+        !self.is_enabled
+    }
+
     /// Returns whether the calls of this module get a key.
     pub(crate) fn apply_to(&self, module: &Module) -> bool {
         self.is_enabled && module.imports_secure_random()

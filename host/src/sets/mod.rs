@@ -88,6 +88,7 @@ mod pre_terminate;
 mod preview;
 pub(crate) mod readiness;
 mod recorder;
+mod records;
 mod recreation;
 mod refusals;
 mod registry;

@@ -53,6 +53,7 @@ pub(crate) struct Sets {
     pub(super) cache: Option<MemberCache>,
     pub(super) surroundings: Surroundings,
     pub(super) pod_causes: super::pod_causes::PodCauses,
+    pub(super) has_predictable_nonces: bool,
     /// True if every event of a member object needs a run, even if no plan depends on it.
     reports_every_change: AtomicBool,
     state: Mutex<RegistryState>,
@@ -248,6 +249,7 @@ impl Sets {
             surroundings,
             cache: None,
             pod_causes: Default::default(),
+            has_predictable_nonces: false,
             reports_every_change: AtomicBool::new(reports_every_change),
             state: Mutex::default(),
             facts: Part::detached(),
@@ -255,6 +257,12 @@ impl Sets {
             hasher: RandomState::new(),
             kinds_changed: Notify::new(),
         }
+    }
+
+    /// Derives the nonces of new members instead of drawing them, so that a simulation repeats exactly.
+    pub(crate) const fn with_predictable_nonces(mut self, are_predictable: bool) -> Self {
+        self.has_predictable_nonces = are_predictable;
+        self
     }
 
     /// Lets the Jobs that have failed so far run again once they have expired.

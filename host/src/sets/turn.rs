@@ -6,8 +6,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use configurator_core::desired::replacement::Purpose;
 use configurator_core::fault::Fault;
 use configurator_core::graph::data::Holding;
@@ -21,7 +19,6 @@ use super::containers::prepare_containers;
 use super::context::SetContext;
 use super::drains::{CustomPods, Drains, has_removal};
 use super::events::SetEvents;
-use super::faults::invalid;
 use super::live::LiveSet;
 use super::member_cache::CachedMembers;
 use super::outcome::{AttemptEnd, PlannedState, counts, outcome_and_status};
@@ -29,6 +26,7 @@ use super::owner::generation_of;
 use super::planning::{Goal, HoldReason, plan_actions};
 use super::preview::PreviewAttempt;
 use super::recorder::OutcomeRecorder;
+use super::records::record_all;
 use super::registry::{Inbox, Sets};
 use super::status;
 use super::storage::SetStorage;
@@ -40,9 +38,6 @@ use crate::telemetry::redaction::Redactor;
 
 /// The interval at which a long attempt publishes the status of its set.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
-
-/// The number of random bytes in a nonce.
-const NONCE_SIZE: usize = 12;
 
 /// One attempt to bring a set to its goal.
 pub(super) struct Attempt<'a> {
@@ -134,7 +129,8 @@ impl<'a> Attempt<'a> {
                     Box::pin(actions.record_left(key)).await?;
                 }
             }
-            must_save |= record_all(set, records)?;
+            let predictable_at = (self.sets.has_predictable_nonces).then(|| self.clock.now());
+            must_save |= record_all(set, records, predictable_at)?;
             is_dirty |= has_records;
             if has_records {
                 continue;
@@ -346,26 +342,4 @@ impl<'a> Attempt<'a> {
             self.clock.now(),
         );
     }
-}
-
-/// Changes the inventory in memory, and returns whether it has gained a member.
-fn record_all(set: &mut LiveSet, records: Vec<Action>) -> Result<bool, Fault> {
-    set.is_watched &= records.is_empty();
-    // One system call provides all nonces.
-    let mut nonces = vec![[0; NONCE_SIZE]; records.len()];
-    if records
-        .iter()
-        .any(|record| matches!(record, Action::Record(..)))
-    {
-        getrandom::fill(nonces.as_flattened_mut())
-            .map_err(|error| invalid(format!("cannot generate nonces: {error}")))?;
-    }
-    let mut has_gained = false;
-    for (record, nonce) in records.into_iter().zip(nonces) {
-        set.members.record(record, || {
-            has_gained = true;
-            URL_SAFE_NO_PAD.encode(nonce)
-        });
-    }
-    Ok(has_gained)
 }

@@ -182,6 +182,7 @@ impl Reconciler {
                     metrics,
                     reruns,
                 )
+                .with_predictable_nonces(host.handlers.random_keys.are_predictable())
                 .of_worker(cache.budget(), objects.part(|record| &mut record.set)),
             )
         });

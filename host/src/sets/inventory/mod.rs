@@ -199,6 +199,13 @@ impl StoredInventory {
         self.pages.first().map_or("", |head| &head.uid)
     }
 
+    /// Returns the resource version of the first page, or an empty text if it is not stored.
+    pub(crate) fn version(&self) -> &str {
+        (self.pages.first())
+            .and_then(|head| head.resource_version.as_deref())
+            .unwrap_or_default()
+    }
+
     /// Returns the last written status.
     pub(crate) const fn status(&self) -> Option<&ObjectSetStatus> {
         self.status.as_ref()
