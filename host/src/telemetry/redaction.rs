@@ -1,5 +1,6 @@
 //! Redacts the secrets that a run has seen from everything that it shows or stores.
 
+mod answers;
 mod commands;
 mod differences;
 mod echoes;
@@ -21,7 +22,7 @@ use configurator_core::result::RequestResult;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-pub(crate) use self::commands::random_looking;
+pub(crate) use self::answers::{credentials_in_response, credentials_in_text};
 pub(crate) use self::encodings::{base64_encodings, encodings, is_encoded, is_padding, trimmed};
 pub(crate) use self::finder::Finder;
 pub(crate) use self::gate::{Redact, Redacted};

@@ -186,6 +186,7 @@ fn an_adoption_keeps_the_other_keys_of_a_secret() -> Result<()> {
 #[test]
 fn a_recording_hides_a_credential_in_the_answer_to_a_write() -> Result<()> {
     const KEY: &str = "sk9Xq2LmV7tRb4WzN8cYd3Hf";
+    const PASS: &str = "Zt4Kq8PwB2nXv6RjM9cLs5Hd";
     let server = serve_raw(|path| {
         let (status, body) = match path == "/keys" {
             true => (201, json!({"value": KEY}).to_string()),
@@ -194,16 +195,17 @@ fn a_recording_hides_a_credential_in_the_answer_to_a_write() -> Result<()> {
         let length = body.len();
         Some(
             format!(
-                "HTTP/1.1 {status} -\r\nconnection: close\r\ncontent-length: {length}\r\n\r\n{body}"
+                "HTTP/1.1 {status} -\r\nconnection: close\r\nx-issued: {PASS}\r\ncontent-length: {length}\r\n\r\n{body}"
             )
             .into(),
         )
     });
     let server = server.trim_start_matches("http://");
     let body = format!(
-        "{IMPORTS}key = cluster.send('create', http.post('http://{server}/keys')).response.json()['value']\n\
+        "{IMPORTS}created = cluster.send('create', http.post('http://{server}/keys')).response\n\
+        key, issued = created.json()['value'], dict(created.headers)['x-issued']\n\
         granted = cluster.send('grant', http.send('PUT', 'http://{server}/grants', body=key), on_error='catch-error')\n\
-        raise HandlerError(f'{{granted.response.status}} for {{key}}')"
+        raise HandlerError(f'{{granted.response.status}} for {{key}} and {{issued}}')"
     );
     let fields = format!(
         "reads: [], retry: {{maxAttempts: 2}}, capabilities: {{http: [{{hosts: ['{server}'], methods: ['*']}}]}}"
@@ -215,7 +217,7 @@ fn a_recording_hides_a_credential_in_the_answer_to_a_write() -> Result<()> {
             "CONFIGURATOR_HTTP_INTERNAL_HOSTS",
             format!("[\"{server}\"]"),
         );
-    assert_prints(host, false, &["400 for [redacted]"]);
+    assert_prints(host, false, &["400 for [redacted] and [redacted]"]);
     let search = |text: &str| {
         let mut grep = Command::new("grep");
         grep.args(["-rq", text, "runs"]).current_dir(&operator.0);

@@ -91,7 +91,7 @@ pub(super) fn credentials(
 }
 
 /// Returns the parts of a text that look like credentials, whatever they are called.
-pub(crate) fn random_looking(text: &str) -> impl Iterator<Item = &str> {
+pub(super) fn random_looking(text: &str) -> impl Iterator<Item = &str> {
     // The slashes of a URL are no part of a token.
     let pieces = words(text).flat_map(|word| {
         let is_url = word.contains("://");

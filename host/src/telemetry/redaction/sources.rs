@@ -10,12 +10,13 @@ use configurator_core::desired::Content;
 use configurator_core::document::Document;
 use configurator_core::handler::{HandlerInput, HandlerOutput, ResourceObject};
 use configurator_core::request::{ExecRequest, Operation, Request, SinkName};
-use configurator_core::result::{RequestResult, ResultEntry};
+use configurator_core::result::{HttpResponse, RequestResult, ResultEntry};
 use configurator_core::run::Run;
 use memchr::memmem::Finder;
 use oauth2::url::form_urlencoded;
 use serde_json::{Value, json};
 
+use super::answers::credentials_in_response;
 use super::differences::differences;
 use super::echoes::repeated_lines;
 use super::encodings::latin1;
@@ -43,8 +44,8 @@ pub(crate) enum Source {
     Header(String),
     /// An HTTP body that may hand out a credential, as an OAuth login does.
     Login(Vec<u8>),
-    /// The body of the answer to an HTTP write, which may show a credential under any name.
-    Answer(String),
+    /// The answer to an HTTP write, which may show a credential under any name.
+    Answer(HttpResponse),
     /// The body of a TokenReview.
     Review(Document),
     /// Commands, and the documents that their handler has received.
@@ -140,8 +141,7 @@ impl Source {
             Operation::Secret(secret) => secret.value.clone().map(Self::Stored),
             Operation::Http(_) if !configurator_core::effect::only_reads(&request.operation) => {
                 let result = (results.iter()).find(|it| it.request_name == request.name)?;
-                let body = &result.http_response.as_ref()?.body;
-                Some(Self::Answer(String::from_utf8(body.clone()).ok()?))
+                result.http_response.clone().map(Self::Answer)
             }
             Operation::Exec(exec) => {
                 let result = results
@@ -199,7 +199,8 @@ impl Source {
             | Self::Review(document)
             | Self::Output(document)
             | Self::Secret(document) => document.size(),
-            Self::Header(text) | Self::Failure(text) | Self::Answer(text) => text.len(),
+            Self::Header(text) | Self::Failure(text) => text.len(),
+            Self::Answer(response) => response.body.len(),
             Self::Commands(commands, received) => {
                 let arguments = commands
                     .iter()
@@ -289,9 +290,11 @@ impl Redactor {
                     );
                 }
                 // An id looks the same, and a status may need that.
-                Source::Answer(body) => found.extend(
-                    (commands::random_looking(body).take(MAX_ANSWERED))
-                        .map(|text| (Reach::Messages, text.to_owned())),
+                Source::Answer(response) => found.extend(
+                    (credentials_in_response(response)
+                        .into_iter()
+                        .take(MAX_ANSWERED))
+                    .map(|text| (Reach::Messages, text)),
                 ),
                 Source::Review(review) => {
                     collect("", text(&review.to_value(), "/spec/token"), &mut found)
