@@ -26,7 +26,7 @@ type Request struct {
 	ReadyWhen Readiness
 	// Once means that the request is never sent twice, even if the response was lost.
 	Once bool
-	// Timeout limits one attempt, in whole milliseconds. Zero selects the sink's timeout, which is 30 s.
+	// Timeout limits one attempt, in whole milliseconds. Zero selects 30 s, or 5 min for an HTTP write.
 	Timeout time.Duration
 	// Partition is the namespace that selects the partition of the config store or the secret store. A Configurator may name only its own
 	// namespace. A ClusterConfigurator may name the namespaces that a rule of its capabilities lists. Empty: the Configurator's own

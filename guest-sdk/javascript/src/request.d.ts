@@ -57,7 +57,7 @@ export interface RequestOptions {
   readyWhen?: Readiness;
   /** The request is never sent twice, even if the response was lost. Refused in a chain. */
   once?: boolean;
-  /** The timeout for one attempt, in milliseconds. Default: the sink's timeout, which is 30 s. */
+  /** The timeout for one attempt, in milliseconds. Default: 30 s, or 5 min for an HTTP write. */
   timeout?: number;
   /**
    * The namespace that selects the partition of the config store or the secret store. A Configurator may name only its own namespace. A

@@ -17,7 +17,7 @@ const OPTIONS = a.optionsOf(contract.REQUEST_OPTIONS);
  *   default. An outage of a server is neither caught nor dropped. The run waits instead.
  * - `dependsOn`, `readyWhen`: only with `Output.graph`, and in `preTerminate` of a `desiredSet`.
  * - `once`: the request is never sent twice, even if the response was lost. Refused in a chain.
- * - `timeout`: how many milliseconds one attempt may take. Default: the sink's timeout, which is 30 s.
+ * - `timeout`: how many milliseconds one attempt may take. Default: 30 s, or 5 min for an HTTP write.
  * - `partition`: the namespace that selects the partition of the config store or the secret store. A Configurator may name only its own
  *   namespace. A ClusterConfigurator may name the namespaces that a rule of its capabilities lists. Default: the Configurator's own
  *   partition.

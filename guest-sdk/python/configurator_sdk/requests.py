@@ -58,7 +58,7 @@ def request(
       by default. An outage of a server is neither caught nor dropped. The run waits instead.
     - `depends_on`, `ready_when`: only with `Output.graph`, and in `pre_terminate` of a `desired_set`.
     - `once`: the request is never sent twice, even if the response was lost. Refused in a chain.
-    - `timeout`: how long one attempt may take. Default: the sink's timeout, which is 30 s.
+    - `timeout`: how long one attempt may take. Default: 30 s, or 5 min for an HTTP write.
     - `partition`: the namespace that selects the partition of the config store or the secret store. A Configurator may name only its own
       namespace. A ClusterConfigurator may name the namespaces that a rule of its capabilities lists. Default: the Configurator's own
       partition.

@@ -110,8 +110,8 @@ impl Request {
         self
     }
 
-    /// Sets the timeout of one attempt, truncated to milliseconds. It must be greater than zero. Default: the sink's timeout, which
-    /// is 30 s.
+    /// Sets the timeout of one attempt, truncated to milliseconds. It must be greater than zero. Default: 30 s, or 5 min for an HTTP
+    /// write.
     #[must_use]
     pub fn timeout(mut self, timeout: Duration) -> Request {
         self.timeout = Some(milliseconds(timeout));

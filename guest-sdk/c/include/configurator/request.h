@@ -104,7 +104,7 @@ typedef struct cfgr_request {
     cfgr_names depends_on;
     /* The condition under which dependent requests may proceed. Allowed only on requests that support `depends_on`. */
     cfgr_readiness ready_when;
-    /* The timeout of one attempt. 0 selects the sink's timeout, which is 30 s. */
+    /* The timeout of one attempt. 0 selects 30 s, or 5 min for an HTTP write. */
     uint64_t timeout_ms;
     /*
      * For the config store and the secret store: the namespace that selects the partition, or NULL for the Configurator's own partition. A
