@@ -148,7 +148,7 @@ async fn the_work_without_webhooks_continues(commit: &'static str) -> Result<()>
 }
 for_each_recent_release!(the_work_without_webhooks_continues);
 
-async fn a_request_without_a_response_is_sent_again_with_its_key_and_body(
+async fn a_request_without_a_response_is_sent_again_only_with_a_key_that_counts(
     commit: &'static str,
 ) -> Result<()> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
@@ -175,14 +175,19 @@ async fn a_request_without_a_response_is_sent_again_with_its_key_and_body(
     .await?;
     let mut endpoints = api.get("reports").await?.data["spec"]["endpoints"].take();
     endpoints[0]["url"] = json!(format!("http://{address}/reports"));
+    let start = async |endpoints: &serde_json::Value| {
+        let patch = Patch::Merge(json!({"spec": {"endpoints": endpoints}}));
+        api.patch("reports", &PatchParams::default(), &patch)
+            .await?;
+        let host = fixture.program("run").args(STORES);
+        (host.env("CONFIGURATOR_HTTP_INTERNAL_HOSTS", &address)).start()
+    };
+    let host = start(&endpoints).await?;
+    host.until_stderr("is not known to honor idempotency keys")?;
+    stop(host)?;
+    assert!(requests.try_recv().is_err());
     endpoints[0]["idempotencyKeys"] = json!("Honored");
-    let patch = Patch::Merge(json!({"spec": {"endpoints": endpoints}}));
-    api.patch("reports", &PatchParams::default(), &patch)
-        .await?;
-    let host = fixture.program("run").args(STORES);
-    let host = host
-        .env("CONFIGURATOR_HTTP_INTERNAL_HOSTS", &address)
-        .start()?;
+    let host = start(&endpoints).await?;
     let (key, body) = requests.recv_timeout(WAIT_TIMEOUT)?;
     let first = fixture.read("request.txt")?;
     assert!(
@@ -193,4 +198,4 @@ async fn a_request_without_a_response_is_sent_again_with_its_key_and_body(
     host.until_printed("✓ reports default/yearly")?;
     stop(host)
 }
-for_each_recent_release!(a_request_without_a_response_is_sent_again_with_its_key_and_body);
+for_each_recent_release!(a_request_without_a_response_is_sent_again_only_with_a_key_that_counts);
