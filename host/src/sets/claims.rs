@@ -104,6 +104,10 @@ impl MemberActions<'_> {
             LastEntry::Doubtful => "it may lack its newest entry",
             LastEntry::Written | LastEntry::Due => return Ok(None),
         };
+        // Such a claim is retained like a member, so no set deletes its Namespace.
+        for claim in &left {
+            self.record_retained(claim).await?;
+        }
         if let Some((first, others)) = left.split_first() {
             let others = match others.len() {
                 0 => String::new(),

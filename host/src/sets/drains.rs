@@ -10,6 +10,7 @@ use std::time::Duration;
 use configurator_cluster::faults::fault_of;
 use configurator_core::fault::Fault;
 use configurator_core::graph::data::Holding;
+use configurator_core::graph::health::Evidence;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::Presence;
 use configurator_core::graph::plan::Action;
@@ -91,23 +92,25 @@ impl LiveSet {
             .any(|namespace| self.surroundings.is_terminating(namespace))
     }
 
-    /// Notes a custom member without a status, if one of these actions prunes a member of its kind that has one.
+    /// Notes a custom member whose status says less than that of a member of its kind which one of these actions prunes.
     pub(super) fn note_silence(&mut self, actions: &[Action], now: Timestamp) -> bool {
-        let has_status = |key| self.seen.get(key).map(|seen| seen.has_status);
+        let evidence = |key| self.seen.get(key).map(|seen| seen.evidence);
         let silent = actions.iter().find_map(|action| {
             let (Action::Mark(old, _) | Action::Delete(old, _)) = action else {
                 return None;
             };
-            if Holding::of(old) != Holding::Custom
-                || self.has_entry(old)
-                || has_status(old) != Some(true)
-            {
+            if Holding::of(old) != Holding::Custom || self.has_entry(old) {
                 return None;
             }
+            let before = evidence(old)?;
             let (_, new, _) = self.desired.as_ref()?.members().find(|(entry, key, _)| {
+                let enough = || match readiness_of(entry) {
+                    Readiness::Exists => Evidence::None,
+                    Readiness::Healthy => before,
+                    Readiness::Observed | Readiness::Expression(_) => before.min(Evidence::Status),
+                };
                 key.group_kind() == old.group_kind()
-                    && readiness_of(entry) != Readiness::Exists
-                    && has_status(key) == Some(false)
+                    && evidence(key).is_some_and(|found| found < enough())
             })?;
             Some((new.clone(), old.clone()))
         });

@@ -17,6 +17,7 @@ use super::kinds::ServedKind;
 use super::live::LiveSet;
 use super::planning::Goal;
 use super::snapshot::ReadSource;
+use super::transient::is_transient;
 use super::updates::Update;
 
 /// What a set knows about a member that it is about to delete for good.
@@ -71,15 +72,18 @@ impl LiveSet {
         })
     }
 
-    /// Notes the keys among the members that leave in an attempt.
-    pub(super) fn note_leaving_keys(&mut self, goal: Goal<'_>) {
+    /// Notes the keys among the members that leave in an attempt. Any Secret of a chart may have a password that only the release knows.
+    pub(super) fn note_leaving_keys(&mut self, goal: Goal<'_>, is_chart: bool) {
         let has_entry = |key| {
             matches!(goal, Goal::Desired(..))
                 && (self.desired.as_ref()).is_some_and(|desired| desired.entry_of(key).is_some())
         };
         let secrets =
             (self.members.inventory()).filter(|(key, _)| Holding::of(key) == Holding::Secret);
-        let secrets = secrets.map(|(key, _)| (key.clone(), !has_entry(key) && self.is_key(key)));
+        let secrets = secrets.map(|(key, member)| {
+            let is_key = self.is_key(key) || is_chart && !is_transient(&member.facts.entry);
+            (key.clone(), is_key && !has_entry(key))
+        });
         for (key, is_key) in Vec::from_iter(secrets) {
             (self.members).change_standing(&key, |standing| standing.is_key = is_key);
         }
@@ -112,10 +116,9 @@ impl LiveSet {
             return None;
         }
         let is_pruned = known.member.as_ref()?.removed_in.is_some();
-        let entries = self
-            .desired
-            .iter()
-            .filter(|_| is_key && !self.stored.is_terminating);
+        // While a release exists, its record has the passwords of the other Secrets.
+        let entries = (self.desired.iter())
+            .filter(|_| is_key && !self.stored.is_terminating && self.is_key(key));
         let mut others = entries.flat_map(|desired| desired.members().map(|(_, key, _)| key));
         Some(Box::new(Farewell {
             user: others.find(|key| Holding::of(key).needs_keys()).cloned(),

@@ -43,6 +43,17 @@ impl MemberActions<'_> {
         self.stores.config.write(write, fences).await
     }
 
+    /// Remembers a member that someone else may have deleted, if it can have left claims or other members behind.
+    pub(super) async fn record_vanished(self, key: &MemberKey) -> Result<(), Fault> {
+        let nested = prefix_of(key.group_kind(), key.namespace(), key.name());
+        match Holding::of(key) {
+            Holding::Claims => self.record_left(key).await,
+            _ if key.partition().is_some() => Ok(()),
+            _ if self.stores.config.scan(&nested).await?.is_empty() => Ok(()),
+            _ => self.record_left(key).await,
+        }
+    }
+
     /// Returns whether an owner with this name has left a generated secret with its data.
     pub(super) async fn has_left(self, key: &MemberKey) -> Result<bool, Fault> {
         let record = self.stores.config.get(&self.left_record(key)).await?;

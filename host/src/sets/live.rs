@@ -442,6 +442,7 @@ impl LiveSet {
                 _ => false,
             }
             && self.last_entry(key, seen.digest.as_deref()) == LastEntry::Due;
+        let says_more = (self.seen.get(key)).is_none_or(|before| before.evidence < seen.evidence);
         let has_new_standing = self.members.change_standing(key, |standing| {
             (standing.rollout, standing.needs_repair) = (rollout, needs_repair);
             (standing.is_kept, standing.is_released) = (is_kept, is_released);
@@ -451,7 +452,7 @@ impl LiveSet {
             standing.is_unseen &= is_unowned;
             standing.awaits_entry = awaits_entry;
             (standing.drain)
-                .take_if(|drain| seen.has_status && matches!(drain.holder, Holder::Predecessor(_)));
+                .take_if(|drain| says_more && matches!(drain.holder, Holder::Predecessor(_)));
         });
         // Without the entries, the host cannot tell whether the content is right.
         if !differs && self.desired.is_some() {

@@ -7,6 +7,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use configurator_cluster::objects::{hash, text};
 use configurator_core::desired::marks;
 use configurator_core::field;
+use configurator_core::graph::health::Evidence;
 use serde_json::Value;
 
 /// The data that the host keeps about the last read version of an object.
@@ -27,7 +28,7 @@ pub(super) struct MemberSnapshot {
     pub(super) unused_class: Option<Box<str>>,
     /// True if the object has an owner reference to the owner of its set.
     pub(super) refers_to_owner: bool,
-    pub(super) has_status: bool,
+    pub(super) evidence: Evidence,
     /// True if the object has the finalizer of a Configurator.
     pub(super) is_nested_owner: bool,
     /// True if a mark of Helm can keep the object.
@@ -64,8 +65,7 @@ impl MemberSnapshot {
             status_before: status_before(before, generation, status, source),
             unused_class: super::waits::class_of_unused_claim(object).map(Box::from),
             refers_to_owner: false,
-            has_status: (object.get("status").and_then(Value::as_object))
-                .is_some_and(|it| !it.is_empty()),
+            evidence: Evidence::of(object),
             is_nested_owner: configurator_core::graph::data::is_nested_owner(object),
             is_of_release: false,
             is_headless: configurator_core::desired::ownership::is_headless(object),
@@ -138,7 +138,7 @@ mod tests {
         let snapshot = |generation, status, status_before| MemberSnapshot {
             unused_class: None,
             refers_to_owner: false,
-            has_status: false,
+            evidence: Evidence::None,
             is_nested_owner: false,
             is_of_release: false,
             is_headless: false,

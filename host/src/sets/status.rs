@@ -24,6 +24,9 @@ use crate::telemetry::metrics::{MemberCounts, SetCounts};
 use crate::telemetry::redaction::{Reach, Redact, Redactor};
 use crate::telemetry::report::verdicts::conditions::READY;
 
+/// The reason of a set that may not end.
+pub(super) const PROTECTED: &str = "the termination policy of the owner is DoNotTerminate";
+
 /// The maximum length of a reason, in characters.
 const MAX_REASON: usize = 1024;
 
@@ -102,10 +105,7 @@ pub(super) fn of_deletion(
     members: &Members,
 ) -> ObjectSetStatus {
     let (state, reason) = match deletion.state {
-        DeletionState::Refused => (
-            State::Kept,
-            Some("the termination policy of the owner is DoNotTerminate".to_owned()),
-        ),
+        DeletionState::Refused => (State::Kept, Some(PROTECTED.to_owned())),
         DeletionState::Failed => (State::Failed, None),
         DeletionState::Preparing => (State::Deleting, blocked_reason.map(truncated)),
         DeletionState::Progressing | DeletionState::Complete => (State::Deleting, None),

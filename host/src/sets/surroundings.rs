@@ -24,7 +24,8 @@ pub(crate) struct Surroundings {
 
 #[derive(Default)]
 struct Reporters {
-    watches: BTreeMap<ObjectRef, WatchSpec>,
+    /// The watch of each Configurator, and whether its objects get the condition.
+    watches: BTreeMap<ObjectRef, (WatchSpec, bool)>,
     /// A number that each change of `watches` increases.
     version: u32,
     /// True until the host has listed the Configurators, or has failed to.
@@ -49,7 +50,7 @@ impl Surroundings {
         let spec = &configurator.spec;
         self.replace(
             &configurator.key(),
-            spec.status_conditions.then_some(&spec.watch),
+            Some((spec.watch.clone(), spec.status_conditions)),
         );
     }
 
@@ -57,12 +58,12 @@ impl Surroundings {
         self.replace(configurator, None);
     }
 
-    fn replace(&self, key: &ObjectRef, watch: Option<&WatchSpec>) {
+    fn replace(&self, key: &ObjectRef, watch: Option<(WatchSpec, bool)>) {
         self.reporters.send_modify(|reporters| {
-            if reporters.watches.get(key) != watch {
+            if reporters.watches.get(key) != watch.as_ref() {
                 reporters.version = reporters.version.wrapping_add(1);
                 match watch {
-                    Some(watch) => reporters.watches.insert(key.clone(), watch.clone()),
+                    Some(watch) => reporters.watches.insert(key.clone(), watch),
                     None => reporters.watches.remove(key),
                 };
             }
@@ -92,8 +93,15 @@ impl Surroundings {
         }
         let reporters = self.reporters.borrow();
         let mut watches = reporters.watches.iter();
-        let (key, _) = watches.find(|(key, watch)| self.selects(key, watch, object))?;
+        let (key, _) =
+            watches.find(|(key, (watch, reports))| *reports && self.selects(key, watch, object))?;
         Some(key.clone())
+    }
+
+    /// Returns whether the watch of a Configurator shows the changes of an object. In doubt, it does not.
+    pub(super) fn is_watched(&self, configurator: &ObjectRef, object: &Value) -> bool {
+        (self.reporters.borrow().watches.get(configurator))
+            .is_some_and(|(watch, _)| self.selects(configurator, watch, object))
     }
 
     fn selects(&self, configurator: &ObjectRef, watch: &WatchSpec, object: &Value) -> bool {
@@ -195,7 +203,7 @@ mod tests {
                 name: "apps".into(),
             };
             let surroundings = Surroundings::default();
-            surroundings.replace(&key, Some(&serde_json::from_value(spec).unwrap()));
+            surroundings.replace(&key, Some((serde_json::from_value(spec).unwrap(), true)));
             assert_eq!(
                 surroundings.awaited_reporter(&object).is_some(),
                 expected,

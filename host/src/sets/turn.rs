@@ -87,7 +87,7 @@ impl<'a> Attempt<'a> {
     ) -> Result<AttemptEnd, Fault> {
         set.has_faulty_entry = false;
         prepare_containers(self.run, set, goal);
-        set.note_leaving_keys(goal);
+        set.note_leaving_keys(goal, super::is_chart(self.run));
         if let Some(journal) = self.journal {
             let preview = PreviewAttempt::new(journal, &self.actions, &self.recorder);
             return Box::pin(preview.execute(set, goal, hold)).await;
@@ -106,6 +106,10 @@ impl<'a> Attempt<'a> {
         // True if no old Pod drained at the last look, and the host has written no member since.
         let mut is_drained = false;
         let mut untied = std::collections::BTreeSet::new();
+        let has_secrets =
+            (set.members.inventory()).any(|(key, _)| Holding::of(key) == Holding::Secret);
+        // The members that this attempt deletes in a set with secrets.
+        let mut deleted = std::collections::BTreeSet::new();
         let mut published = self.clock.now();
         loop {
             inbox.apply_events(set, self.clock.now());
@@ -122,11 +126,10 @@ impl<'a> Attempt<'a> {
                 .partition(Action::is_inventory_write);
             let has_records = !records.is_empty();
             for action in &records {
-                // Someone else may have deleted a StatefulSet, and left its claims.
                 if let Action::Forget(key) = action
-                    && Holding::of(key) == Holding::Claims
+                    && (Holding::of(key) == Holding::Claims || has_secrets && !deleted.remove(key))
                 {
-                    Box::pin(actions.record_left(key)).await?;
+                    Box::pin(actions.record_vanished(key)).await?;
                 }
             }
             let predictable_at = (self.sets.has_predictable_nonces).then(|| self.clock.now());
@@ -165,6 +168,9 @@ impl<'a> Attempt<'a> {
                     let reads = &self.run.member_reads().got;
                     set.has_outdated_read |=
                         (entry.declared()).is_some_and(|entry| reads.contains_key(&entry.name));
+                }
+                if has_secrets && matches!(prepared.step, PreparedStep::Delete { .. }) {
+                    deleted.insert(prepared.key.clone());
                 }
                 match prepared.step {
                     PreparedStep::Delete {
@@ -244,9 +250,8 @@ impl<'a> Attempt<'a> {
                 }
                 if let PlannedState::Desired(plan, ..) = &planned.state {
                     set.record_expectations(plan, self.redactor);
-                    // A chart's record has the values that it has read.
                     let read = &self.run.member_reads().got;
-                    set.record_keys(|entry| read.contains_key(entry) && !super::is_chart(self.run));
+                    set.record_keys(|entry| read.contains_key(entry));
                 }
                 if hold.is_some() && !matches!(end, AttemptEnd::Complete) {
                     end = AttemptEnd::Waiting(None);

@@ -114,9 +114,11 @@ func presenceOf(objects []manifest.Object, owned index) presence {
 		}
 		// The host leaves these behind while they have contents.
 		isContainer := object.ID.Kind == "CustomResourceDefinition" || object.ID.Kind == "Namespace"
+		// A Secret stays with the data that a deleted release has left.
+		isLeft := object.ID.Kind == "Secret" && live.Annotation("configurator.dev/released") != ""
 		lacksSecret = lacksSecret || found == missing && object.ID.Kind == "Secret"
 		switch {
-		case exists && !isMember(live) && (object.Annotation("helm.sh/resource-policy") == "keep" || isContainer):
+		case exists && !isMember(live) && (object.Annotation("helm.sh/resource-policy") == "keep" || isContainer || isLeft):
 		case object.ID.Group == "apps":
 			workloads = max(workloads, found)
 		default:

@@ -41,7 +41,7 @@ enum View {
         #[command(flatten)]
         output: OutputArgs,
     },
-    /// List the claims, volumes, snapshots and Secrets that have left a set, and still exist.
+    /// List the claims, Secrets and other objects with data that have left a set, and still exist.
     Kept {
         #[command(flatten)]
         scope: ScopeArgs,

@@ -59,6 +59,29 @@ pub fn is_silent(object: &Value) -> bool {
     group.contains('.') && !group.ends_with(".k8s.io") && condition(object, "Ready").is_none()
 }
 
+/// How much the status of a custom object says about its health.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Evidence {
+    /// It has no status.
+    None,
+    /// It has a status without the condition `Ready`.
+    Status,
+    /// It has that condition.
+    Condition,
+}
+
+impl Evidence {
+    /// Returns what the status of an object says.
+    #[must_use]
+    pub fn of(object: &Value) -> Self {
+        match object.get("status").and_then(Value::as_object) {
+            _ if condition(object, "Ready").is_some() => Self::Condition,
+            Some(status) if !status.is_empty() => Self::Status,
+            _ => Self::None,
+        }
+    }
+}
+
 fn by_observed_generation(object: &Value) -> Option<Health> {
     let generation = field::at(object, "/metadata/generation")?.as_i64()?;
     let observed = field::at(object, "/status/observedGeneration")?.as_i64()?;

@@ -77,7 +77,7 @@ impl Holder {
                 member.namespace()
             ),
             Self::Predecessor(old) => format!(
-                "until {member} has a status, as {old} does; if it will never get one, set its `ready-when` to `exists`"
+                "until {member} has a status, and the condition Ready if {old} has that; if it never will, set its `ready-when` to `exists`"
             ),
         }
     }

@@ -192,22 +192,28 @@ impl SetRun<'_> {
         }
         let policy = policy_of(&set.stored.termination_policy, &object);
         let is_protected = policy == TerminationPolicy::DoNotTerminate && !is_namespace;
-        if is_early && (!is_protected || set.members.inventory().next().is_none()) {
+        // No watch shows an edit of such an owner, or that someone has released the set of one that is gone.
+        let is_watched = exists
+            && sets
+                .surroundings
+                .is_watched(&run.configurator().key, &object);
+        let look_at = (!is_watched).then(|| self.context.clock.now().after(CLEANUP_INTERVAL));
+        if is_early && !is_protected {
             self.put(set, &inbox, AttemptEnd::Waiting(None));
-            return Ok(Deleting::Ended(match is_protected {
-                true => SetOutcome::Waiting { wake_at: None },
-                false => SetOutcome::Ready(Vec::new()),
-            }));
+            return Ok(SetOutcome::Ready(Vec::new()).into());
+        }
+        if is_early && set.members.inventory().next().is_none() {
+            self.publish_state(&mut set, State::Kept, status::PROTECTED)
+                .await?;
+            self.put(set, &inbox, AttemptEnd::Waiting(None));
+            return Ok(SetOutcome::Waiting { wake_at: look_at }.into());
         }
         let Some(stand_in) = stand_in else {
             let outcome = self
                 .terminate(member, (set, &inbox), &object, policy)
                 .await?;
             return Ok(Deleting::Ended(match outcome {
-                // No watch shows that someone has released the set of an owner that is gone.
-                SetOutcome::Waiting { wake_at: None } if !exists => SetOutcome::Waiting {
-                    wake_at: Some(self.context.clock.now().after(CLEANUP_INTERVAL)),
-                },
+                SetOutcome::Waiting { wake_at: None } => SetOutcome::Waiting { wake_at: look_at },
                 outcome => outcome,
             }));
         };
@@ -304,41 +310,43 @@ impl SetRun<'_> {
 
     /// Makes the status of a set say that it is no longer current.
     async fn report_untended(&self, member: &RunMember) -> Result<(), Fault> {
-        let SetContext {
-            run, sets, clock, ..
-        } = self.context;
+        let SetContext { run, sets, .. } = self.context;
         let mut set = match sets.take(&member.key, &member.uid).live {
             Some(live) => live,
             None => self.storage.load(&inventory_owner(run, member)).await?,
         };
-        let before = set.stored.status().cloned().unwrap_or_default();
         // Only the state remembers the suspension of a Namespace that is gone.
-        let stays = matches!(State::of(&before), Some(State::Untended | State::Suspended));
-        if !set.stored.exists() || stays {
+        let state = set.stored.status().and_then(State::of);
+        if !set.stored.exists() || matches!(state, Some(State::Untended | State::Suspended)) {
             return Ok(());
         }
         let reason = "the owner no longer matches spec.watch, so nobody updates or repairs the members; they stay until the owner is deleted";
-        let mut status = status::status(
-            State::Untended,
-            0,
-            &set.members,
-            Vec::new(),
-            Some(reason.to_owned()),
-        );
+        self.publish_state(&mut set, State::Untended, reason)
+            .await?;
+        self.events.warn("SetUntended", reason.to_owned());
+        Ok(())
+    }
+
+    /// Publishes a status that does not depend on the members.
+    async fn publish_state(
+        &self,
+        set: &mut LiveSet,
+        state: State,
+        reason: &str,
+    ) -> Result<(), Fault> {
+        let before = set.stored.status().cloned().unwrap_or_default();
+        let reason = Some(reason.to_owned());
+        let mut status = status::status(state, 0, &set.members, Vec::new(), reason);
         status::complete(
             &mut status,
             &set.stored.owner,
             before.owner_generation,
             None,
             Some(&before),
-            clock.now(),
+            self.context.clock.now(),
         );
         status.revision = before.revision;
-        self.storage
-            .publish(&mut set, status, MemberCounts::default())
-            .await?;
-        self.events.warn("SetUntended", reason.to_owned());
-        Ok(())
+        (self.storage.publish(set, status, MemberCounts::default())).await
     }
 
     /// Removes what the host still keeps for a deleted owner that has no inventory.

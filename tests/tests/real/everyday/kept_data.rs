@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use http::{Request, Response};
-use k8s_openapi::api::core::v1::{ConfigMap, Event, Namespace};
+use k8s_openapi::api::core::v1::{ConfigMap, Event, Namespace, PersistentVolumeClaim};
 use kube::api::{Api, DeleteParams};
 use kube::client::Body;
 use serde_json::{Value, json};
@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::last_words::{CLAIM, SECRET, backup, claim};
 use super::replacements::{STATEFUL_SET, database};
 use super::{CONFIGURATOR, THING, member, pass};
-use crate::sets::scene::{Scene, entry, thing_entry};
+use crate::sets::scene::{CONFIG_MAP, Scene, entry, thing_entry};
 use crate::sets::stores::secret;
 
 fn login(value: &str) -> Value {
@@ -139,6 +139,28 @@ async fn a_custom_member_without_a_status_replaces_only_one_without_a_status() -
         scene.world.stop().await?;
     }
     Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_custom_member_without_the_condition_ready_replaces_none_that_has_it() -> Result<()> {
+    let scene = Scene::embedded("provisioning").await?;
+    scene.define_things().await?;
+    let only = |name| json!([thing_entry(name, "healthy")]);
+    let report = |name, status| scene.set_status(THING.0, THING.1, name, status);
+    let ready = json!({"conditions": [{"type": "Ready", "status": "True"}]});
+    scene.owner("web", only("old")).await?;
+    scene.until_state("web", "Ready").await?;
+    report("old", ready.clone()).await?;
+    scene.owner("web", only("new")).await?;
+    pass(5).await;
+    report("new", json!({"phase": "Provisioning"})).await?;
+    pass(600).await;
+    assert!(scene.has(THING, "old").await?);
+    scene.until_reason("web", "the condition Ready").await?;
+    report("new", ready).await?;
+    pass(5).await;
+    assert!(!scene.has(THING, "old").await?);
+    scene.world.stop().await
 }
 
 #[tokio::test(start_paused = true)]
@@ -374,10 +396,34 @@ async fn a_protection_holds_the_cleanup_until_it_is_lifted_with_any_cascade() ->
         pass(60).await;
         assert_eq!(scene.config_map("cleaned").await?, None, "{entries}");
         scene.events("SetKept").await?;
+        scene.until_reason("web", "DoNotTerminate").await?;
         scene.owner_of_set("web", set("Delete")).await?;
         scene.until_gone("web").await?;
         assert!(scene.config_map("cleaned").await?.is_some());
         assert_eq!(scene.has(CLAIM, "data").await?, stays);
+        scene.world.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_protection_of_an_owner_outside_the_watch_can_be_lifted() -> Result<()> {
+    for entries in [json!([claim(None)]), json!([])] {
+        let scene = Scene::embedded("outside").await?;
+        scene.with_cleanup(&scene.name).await?;
+        let set =
+            |policy| json!({"entries": entries, "allowEmpty": true, "terminationPolicy": policy});
+        scene.owner_of_set("web", set("DoNotTerminate")).await?;
+        scene.until_state("web", "Ready").await?;
+        let edit = |patch| scene.patch_externally("v1", "ConfigMap", "web", patch);
+        edit(json!({"metadata": {"labels": null}})).await?;
+        pass(10).await;
+        scene.delete_owner("web").await?;
+        pass(300).await;
+        assert!(scene.config_map("web").await?.is_some());
+        edit(json!({"data": scene.manifest("web", &set("Delete"))["data"]})).await?;
+        pass(60).await;
+        assert_eq!(scene.config_map("web").await?, None, "{entries}");
         scene.world.stop().await?;
     }
     Ok(())
@@ -448,25 +494,57 @@ async fn a_key_stays_with_claims_that_the_host_has_never_seen() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_key_stays_with_the_claims_of_a_workload_that_someone_has_deleted() -> Result<()> {
-    let scene = Scene::embedded("deleted-by-hand").await?;
-    let entries = json!([database("1Gi"), login("1")]);
-    scene.owner("web", entries).await?;
-    pass(10).await;
-    scene.claim_of_database("earlier", json!([])).await?;
-    let owners = scene.api("v1", "ConfigMap").await?;
-    let suspend = async |value: Value| {
-        let patch = json!({"metadata": {"annotations": {"configurator.dev/suspend-set": value}}});
-        (owners.patch("web", &Default::default(), &kube::api::Patch::Merge(patch))).await
-    };
-    suspend(json!("true")).await?;
-    pass(10).await;
-    let workloads = scene.api(STATEFUL_SET.0, STATEFUL_SET.1).await?;
-    workloads.delete("db", &DeleteParams::background()).await?;
+async fn a_key_stays_with_the_claims_of_a_member_that_someone_has_deleted() -> Result<()> {
+    for (kind, name) in [(STATEFUL_SET, "db"), (CONFIG_MAP, "inner")] {
+        let scene = Scene::embedded("deleted-by-hand").await?;
+        let holder = match kind {
+            STATEFUL_SET => database("1Gi"),
+            _ => {
+                let inner = json!({"entries": [claim(Some("retain"))]});
+                json!({"name": "inner", "object": scene.manifest("inner", &inner)})
+            }
+        };
+        scene.owner("web", json!([holder, login("1")])).await?;
+        pass(10).await;
+        if kind == STATEFUL_SET {
+            scene.claim_of_database("earlier", json!([])).await?;
+        }
+        scene.suspend("web", true).await?;
+        pass(10).await;
+        let holders = scene.api(kind.0, kind.1).await?;
+        holders.delete(name, &DeleteParams::background()).await?;
+        pass(10).await;
+        let scene = scene.restart().await?;
+        scene.delete_owner("web").await?;
+        pass(10).await;
+        scene.suspend("web", false).await?;
+        scene.until_gone("web").await?;
+        assert!(scene.has(SECRET, "login").await?, "{name}");
+        scene.world.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_wipe_out_of_a_namespace_spares_the_claim_of_a_pruned_stateful_set() -> Result<()> {
+    let scene = Scene::embedded("wipe").await?;
+    scene.allow_all().await?;
+    let object = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "inner"}});
+    let space = json!({"name": "space", "object": object});
+    let (mut workload, mut volume) = (database("1Gi"), claim(None)["object"].take());
+    workload["object"]["metadata"]["namespace"] = json!("inner");
+    volume["metadata"] = json!({"namespace": "inner", "name": "data-db-0"});
+    let set = |entries| json!({"entries": entries, "terminationPolicy": "WipeOut"});
+    (scene.owner_of_set("web", set(json!([space, workload])))).await?;
+    scene.until_state("web", "Ready").await?;
+    scene.world.apply(&volume).await?;
+    scene.owner_of_set("web", set(json!([space]))).await?;
+    scene.events("DataKept").await?;
+    pass(60).await;
     scene.delete_owner("web").await?;
-    pass(10).await;
-    suspend(Value::Null).await?;
     scene.until_gone("web").await?;
-    assert!(scene.has(SECRET, "login").await?);
+    pass(60).await;
+    let claims = Api::<PersistentVolumeClaim>::namespaced(scene.world.client.clone(), "inner");
+    assert!(claims.get_opt("data-db-0").await?.is_some());
     scene.world.stop().await
 }

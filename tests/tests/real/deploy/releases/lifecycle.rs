@@ -128,6 +128,7 @@ pub async fn delete(scene: &mut Scene) -> Result<Objects> {
     scene.send("DELETE", &path, "").await?;
     scene.until(&path, Value::is_null).await?;
     let left = scene.objects().await?;
+    let has_data = !scene.kubectl("get pvc -o name").is_empty();
     for (path, object) in before
         .iter()
         .chain(&left)
@@ -136,7 +137,9 @@ pub async fn delete(scene: &mut Scene) -> Result<Objects> {
         let annotations = &object["metadata"]["annotations"];
         let is_from_crds = object["kind"] == "CustomResourceDefinition"
             && annotations["meta.helm.sh/release-name"].is_null();
-        let is_kept = is_from_crds || annotations["helm.sh/resource-policy"] == "keep";
+        let is_kept = is_from_crds
+            || annotations["helm.sh/resource-policy"] == "keep"
+            || has_data && object["kind"] == "Secret";
         assert_eq!(
             left.contains_key(path),
             is_kept,

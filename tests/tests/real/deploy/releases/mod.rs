@@ -171,7 +171,14 @@ async fn each_hook_runs_once_although_the_host_is_killed_during_it() -> Result<(
     scene.infrastructure.hold_jobs(false);
     let left = lifecycle::delete(&mut scene).await?;
     let kinds = Vec::from_iter(left.values().map(|object| &object["kind"]));
-    assert_eq!(kinds, ["PersistentVolumeClaim", "CustomResourceDefinition"]);
+    assert_eq!(
+        kinds,
+        [
+            "PersistentVolumeClaim",
+            "Secret",
+            "CustomResourceDefinition"
+        ]
+    );
     assert_eq!(started_jobs(&mut scene)?, HOOKS);
     scene.stop("TERM")
 }

@@ -3,6 +3,7 @@
 use std::fs;
 
 use anyhow::{Result, ensure};
+use configurator_tests::program::Program;
 use configurator_tests::world::read;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -214,5 +215,31 @@ async fn a_returning_configurator_keeps_the_passwords_that_changed_without_it() 
     let path = format!("{OWNERS}/films");
     (scene.until(&path, |owner| condition(owner, "Ready")["status"] == "True")).await?;
     assert_eq!(data(), before);
+    scene.stop("TERM")
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_password_stays_with_its_claim_for_the_next_release() -> Result<()> {
+    let (mut scene, _chart) = scene(json!([])).await?;
+    let kept = json!({"annotations": {"helm.sh/resource-policy": "keep"}});
+    let mut secrets = Vec::new();
+    for _ in 0..2 {
+        scene.apply("db", &kept);
+        scene.deployed("db", 1).await?;
+        assert_eq!(scene.kubectl("get jobs -o name"), "job.batch/db-seed\n");
+        scene.kubectl("delete app db");
+        secrets.push(scene.kubectl("get secret db -o jsonpath={.data.password}{.data.url}"));
+    }
+    assert_eq!(secrets[0], secrets[1]);
+    let admin = &scene.cluster.info.kubernetes.kubeconfig;
+    let listing = Program::new("sets").args("kept -n shop");
+    let listed = listing.env("KUBECONFIG", admin).succeeds()?;
+    ensure!(listed.contains("shop/db  Secret"), "{listed}");
+
+    scene.kubectl("delete pvc db");
+    scene.apply("db", &json!({}));
+    scene.deployed("db", 1).await?;
+    scene.kubectl("delete app db");
+    assert_eq!(scene.kubectl("get secrets,pvc -o name"), "");
     scene.stop("TERM")
 }

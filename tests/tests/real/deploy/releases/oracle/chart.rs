@@ -82,6 +82,11 @@ impl Object {
         self.is_task() || matches!(self.kind, Kind::Run | Kind::Service)
     }
 
+    pub const fn may_leave_data(&self) -> bool {
+        matches!(self.kind, Kind::Run | Kind::PersistentVolumeClaim)
+            && (self.is_hook() || self.is_kept)
+    }
+
     pub fn varies(&self) -> bool {
         VARYING.contains(&self.value)
     }

@@ -86,7 +86,14 @@ async fn compare(scene: &Scene, witness: &Witness, case: &Case) -> Result<()> {
             start: starts[side],
         });
         let mut expected = (theirs.actions(), theirs.remains());
-        let found = (ours.actions(), ours.remains());
+        let mut found = (ours.actions(), ours.remains());
+        // Row: a Secret stays with the data that leaves a release.
+        if case.objects.iter().any(Object::may_leave_data) {
+            found.1.retain(|(object, line)| {
+                !object.is_some_and(|it| it.kind == chart::Kind::Secret && !it.is_hook())
+                    || expected.1.iter().any(|(_, own)| own == line)
+            });
+        }
         // Row: a finished hook that is a Job or a Pod goes earlier.
         expected.1.retain(|(object, line)| {
             !object.is_some_and(|object| object.is_hook() && object.is_task())
