@@ -3,18 +3,17 @@
 use std::collections::BTreeSet;
 
 use configurator_cluster::objects::text;
-use configurator_core::effect::only_reads;
 use configurator_core::handler::HandlerOutput;
 use configurator_core::result::RequestResult;
 
 use crate::telemetry::redaction::{
-    credentials_in_response, credentials_in_text, is_container_output,
+    credentials_in_response, credentials_in_text, is_container_output, may_issue_credentials,
 };
 
 /// Returns what looks like a credential in the answers to the HTTP writes and the commands of an output.
 pub(super) fn credentials(output: &HandlerOutput, results: &[RequestResult]) -> BTreeSet<String> {
     let requests = output.requests.resource_requests.iter();
-    let writes = requests.filter(|request| !only_reads(&request.operation));
+    let writes = requests.filter(|request| may_issue_credentials(&request.operation));
     let writes = BTreeSet::from_iter(writes.map(|request| &request.name));
     let mut found = BTreeSet::new();
     for result in (results.iter()).filter(|result| writes.contains(&result.request_name)) {

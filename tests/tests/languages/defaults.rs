@@ -185,6 +185,15 @@ fn an_adoption_keeps_the_other_keys_of_a_secret() -> Result<()> {
 
 #[test]
 fn a_recording_hides_a_credential_in_the_answer_to_a_write() -> Result<()> {
+    assert_hides_the_answer("")
+}
+
+#[test]
+fn a_recording_hides_a_credential_in_the_answer_to_a_query() -> Result<()> {
+    assert_hides_the_answer(", writes=False")
+}
+
+fn assert_hides_the_answer(mark: &str) -> Result<()> {
     const KEY: &str = "sk9Xq2LmV7tRb4WzN8cYd3Hf";
     const PASS: &str = "Zt4Kq8PwB2nXv6RjM9cLs5Hd";
     let server = serve_raw(|path| {
@@ -202,7 +211,7 @@ fn a_recording_hides_a_credential_in_the_answer_to_a_write() -> Result<()> {
     });
     let server = server.trim_start_matches("http://");
     let body = format!(
-        "{IMPORTS}created = cluster.send('create', http.post('http://{server}/keys')).response\n\
+        "{IMPORTS}created = cluster.send('create', http.post('http://{server}/keys'{mark})).response\n\
         key, issued = created.json()['value'], dict(created.headers)['x-issued']\n\
         granted = cluster.send('grant', http.send('PUT', 'http://{server}/grants', body=key), on_error='catch-error')\n\
         raise HandlerError(f'{{granted.response.status}} for {{key}} and {{issued}}')"

@@ -1,5 +1,7 @@
 //! Finds the credentials that a server may show only once, in its answer to a write. No name of a field tells them from ids.
 
+use configurator_core::effect::{is_safe, only_reads};
+use configurator_core::request::Operation;
 use configurator_core::result::HttpResponse;
 use serde_json::Value;
 
@@ -8,6 +10,11 @@ use crate::recording::parse_embedded_json;
 
 /// The headers that describe a body or a connection.
 const PLAIN_HEADERS: [&str; 5] = ["content-type", "date", "etag", "server", "via"];
+
+/// Returns whether the answer to a request may hand out a credential. A login by POST does, even if its handler marks it as a read.
+pub(crate) fn may_issue_credentials(operation: &Operation) -> bool {
+    !only_reads(operation) || matches!(operation, Operation::Http(it) if !is_safe(&it.method))
+}
 
 /// Returns what looks like a credential in the headers and the body of a response.
 pub(crate) fn credentials_in_response(response: &HttpResponse) -> Vec<String> {

@@ -16,7 +16,7 @@ use memchr::memmem::Finder;
 use oauth2::url::form_urlencoded;
 use serde_json::{Value, json};
 
-use super::answers::credentials_in_response;
+use super::answers::{credentials_in_response, may_issue_credentials};
 use super::differences::differences;
 use super::echoes::repeated_lines;
 use super::encodings::latin1;
@@ -139,7 +139,7 @@ impl Source {
     ) -> Vec<Self> {
         let mut sources = Vec::from_iter(requests.filter_map(|request| match &request.operation {
             Operation::Secret(secret) => secret.value.clone().map(Self::Stored),
-            Operation::Http(_) if !configurator_core::effect::only_reads(&request.operation) => {
+            Operation::Http(_) if may_issue_credentials(&request.operation) => {
                 let result = (results.iter()).find(|it| it.request_name == request.name)?;
                 result.http_response.clone().map(Self::Answer)
             }
