@@ -19,7 +19,7 @@ use super::actions::{ActionOutcome, MemberActions};
 use super::farewell::Farewell;
 use super::faults::invalid;
 use super::kinds::ServedKind;
-use super::release::{Release, without_reference};
+use super::release::Release;
 use super::requests::MemberRequests;
 use super::snapshot::generation;
 
@@ -195,14 +195,22 @@ impl MemberActions<'_> {
             .ok_or_else(|| invalid("admission has undone the change of its policy".to_owned()))
     }
 
-    /// Removes a claim's reference to the StatefulSet. The claim also gets the note that `configurator sets kept` lists.
+    /// Removes a claim's references to the StatefulSet and, if its template has one, to the owner. The claim also gets the note that
+    /// `configurator sets kept` lists.
     async fn untie(self, claim: &Value, workload: &str) -> Result<(), Fault> {
-        let untying = without_reference(claim, workload);
-        let (is_tied, mut patch) = (untying.is_some(), json!({"metadata": {}}));
-        if let Some(mut metadata) = untying {
-            let version = json!({"resourceVersion": claim.pointer("/metadata/resourceVersion")});
-            json_patch::merge(&mut metadata, &version);
-            patch = json!({"metadata": metadata});
+        let owners = self.run.members().iter().map(|owner| &*owner.uid);
+        let holders = Vec::from_iter(owners.chain([workload]));
+        let has_ties = |claim: &Value| holders.iter().any(|uid| owner_ties::refers_to(claim, uid));
+        let (is_tied, mut patch) = (has_ties(claim), json!({"metadata": {}}));
+        if is_tied {
+            let mut untied = claim.clone();
+            for uid in &holders {
+                owner_ties::remove_reference(&mut untied, uid);
+            }
+            patch = json!({"metadata": {
+                "ownerReferences": untied.pointer("/metadata/ownerReferences"),
+                "resourceVersion": claim.pointer("/metadata/resourceVersion"),
+            }});
         }
         let own = text(claim, "/metadata/uid");
         if let Some(note) = self.note_of(Release::WithData, own).await? {
@@ -224,9 +232,7 @@ impl MemberActions<'_> {
         }
         let patched = objects::if_exists(patched)
             .map_err(|error| fault_of(&format!("the claim {name}"), true, &error))?;
-        match patched
-            .is_some_and(|it| owner_ties::refers_to(&json!({"metadata": it.metadata}), workload))
-        {
+        match patched.is_some_and(|it| has_ties(&json!({"metadata": it.metadata}))) {
             true => Err(invalid(format!(
                 "admission has undone the change of the claim {name}"
             ))),

@@ -14,6 +14,7 @@ use configurator_core::fault::Fault;
 use configurator_core::graph::containers::{
     Contents, Facts, Hold, Occasion, Survivor, Verdict, confirmation, decide,
 };
+use configurator_core::graph::data::Holding;
 use configurator_core::graph::deletion::TerminationPolicy;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::layers::Write;
@@ -277,8 +278,8 @@ impl MemberActions<'_> {
                 };
                 let is_ending = extent.include((group, &owner.kind), namespace)
                     || status.is_some_and(|status| State::of(&status) == Some(State::Deleting));
-                // A policy that the owner's field decides may be `KeepVolumes`.
-                let keeps_volumes = !matches!(
+                // A policy that the owner's field decides may be any.
+                let keeps_data = !matches!(
                     super::policy::by_name(&spec.termination_policy),
                     Some(TerminationPolicy::Delete | TerminationPolicy::WipeOut)
                 );
@@ -292,7 +293,8 @@ impl MemberActions<'_> {
                     }
                     if keeps_all
                         || member.on_delete != OnDeleteSpec::WithOwner
-                        || (keeps_volumes || member.removed_in.is_some()) && key.is_volume()
+                        || keeps_data && Holding::of(&key) != Holding::Nothing
+                        || member.removed_in.is_some() && key.is_volume()
                     {
                         members.staying.push(key);
                     } else {

@@ -116,9 +116,7 @@ impl LiveSet {
             return None;
         }
         let is_pruned = known.member.as_ref()?.removed_in.is_some();
-        // While a release exists, its record has the passwords of the other Secrets.
-        let entries = (self.desired.iter())
-            .filter(|_| is_key && !self.stored.is_terminating && self.is_key(key));
+        let entries = (self.desired.iter()).filter(|_| is_key && !self.stored.is_terminating);
         let mut others = entries.flat_map(|desired| desired.members().map(|(_, key, _)| key));
         Some(Box::new(Farewell {
             user: others.find(|key| Holding::of(key).needs_keys()).cloned(),

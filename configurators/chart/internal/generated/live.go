@@ -65,6 +65,10 @@ func (l *live) addProvided(r *run, known *document) {
 	lost := (&review{run: r, survey: l.survey, final: l.survey, live: l}).lost()
 	for _, f := range l.survey.secretsFirst() {
 		old := r.previous.field(f.fieldID)
+		if old == nil && r.previous.has(f.Object) {
+			// An earlier release may have left this key in the Secret.
+			old = known.field(f.fieldID)
+		}
 		// The text of a draw that leaves is no password for another place.
 		if old == nil || !f.inSecret() || slices.ContainsFunc(lost, func(at place) bool { return at.fieldID == f.fieldID }) {
 			continue

@@ -221,3 +221,16 @@ func TestAnAmbiguousMoveStillStalls(t *testing.T) {
 	moves := []generated.Move{{To: keyOf("s/conf"), From: keyOf("s/conf")}}
 	r.equal(r.conflict(chart(t, version("guest", "admin")), nil, generated.Options{State: r.state, Moves: moves}) != nil, true)
 }
+
+func TestAKeyThatAnEarlierReleaseHasLeftKeepsItsValue(t *testing.T) {
+	r := newRelease(t)
+	c := chart(t, files{"s.yaml": secret("s", "session: {{ randAlphaNum 12 }}", "{{ if .Values.enabled }}password: {{ randAlphaNum 12 }}{{ end }}")})
+	first := r.upgrade(c, values{"enabled": true})
+	left := r.live
+	r.adopt(c, values{}, false)
+	previous := r.live
+	r.live = left
+	again := r.revision(c, values{"enabled": true}, generated.Options{State: r.state, Previous: previous, Live: r.liveObjects})
+	r.equal(again["s/password"], first["s/password"])
+	r.equal(again["s/session"], first["s/session"])
+}

@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use http::{Request, Response};
+use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, Event, Namespace, PersistentVolumeClaim};
 use kube::api::{Api, DeleteParams};
 use kube::client::Body;
@@ -546,5 +547,53 @@ async fn a_wipe_out_of_a_namespace_spares_the_claim_of_a_pruned_stateful_set() -
     pass(60).await;
     let claims = Api::<PersistentVolumeClaim>::namespaced(scene.world.client.clone(), "inner");
     assert!(claims.get_opt("data-db-0").await?.is_some());
+    scene.world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_wipe_out_of_a_namespace_spares_the_stateful_set_of_a_set_that_keeps_volumes()
+-> Result<()> {
+    let scene = Scene::embedded("wipe").await?;
+    let watch = json!({"namespaces": [scene.name, "inner"]});
+    scene.with_spec(json!({"watch": watch})).await?;
+    let object = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "inner"}});
+    let set =
+        json!({"entries": [{"name": "space", "object": object}], "terminationPolicy": "WipeOut"});
+    scene.owner_of_set("web", set).await?;
+    scene.until_state("web", "Ready").await?;
+    let mut workload = database("1Gi");
+    workload["object"]["metadata"]["namespace"] = json!("inner");
+    let mut other = scene.manifest(
+        "other",
+        &json!({"entries": [workload], "terminationPolicy": "KeepVolumes"}),
+    );
+    other["metadata"]["namespace"] = json!("inner");
+    scene.world.apply(&other).await?;
+    pass(30).await;
+    let workloads = Api::<StatefulSet>::namespaced(scene.world.client.clone(), "inner");
+    workloads.get("db").await?;
+    scene.delete_owner("web").await?;
+    scene.until_gone("web").await?;
+    pass(60).await;
+    assert!(workloads.get_opt("db").await?.is_some());
+    scene.world.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_claim_that_stays_loses_the_reference_that_its_template_gave_it() -> Result<()> {
+    let scene = Scene::embedded("template").await?;
+    let set = json!({"entries": [database("1Gi")], "terminationPolicy": "KeepVolumes"});
+    scene.owner_of_set("web", set).await?;
+    scene.until_state("web", "Ready").await?;
+    let uid = &scene.existing(CONFIG_MAP, "web").await?["metadata"]["uid"];
+    let owner = json!({"apiVersion": "v1", "kind": "ConfigMap", "name": "web", "uid": uid});
+    let mut volume = claim(None)["object"].take();
+    volume["metadata"] =
+        json!({"namespace": scene.name, "name": "data-db-0", "ownerReferences": [owner]});
+    scene.world.apply(&volume).await?;
+    scene.delete_owner("web").await?;
+    scene.until_gone("web").await?;
+    pass(60).await;
+    assert!(scene.has(CLAIM, "data-db-0").await?);
     scene.world.stop().await
 }

@@ -84,7 +84,6 @@ impl Object {
 
     pub const fn may_leave_data(&self) -> bool {
         matches!(self.kind, Kind::Run | Kind::PersistentVolumeClaim)
-            && (self.is_hook() || self.is_kept)
     }
 
     pub fn varies(&self) -> bool {

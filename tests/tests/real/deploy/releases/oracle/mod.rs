@@ -87,7 +87,7 @@ async fn compare(scene: &Scene, witness: &Witness, case: &Case) -> Result<()> {
         });
         let mut expected = (theirs.actions(), theirs.remains());
         let mut found = (ours.actions(), ours.remains());
-        // Row: a Secret stays with the data that leaves a release.
+        // Row: a Secret stays with data.
         if case.objects.iter().any(Object::may_leave_data) {
             found.1.retain(|(object, line)| {
                 !object.is_some_and(|it| it.kind == chart::Kind::Secret && !it.is_hook())
