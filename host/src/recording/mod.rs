@@ -22,7 +22,6 @@ use self::backlog::Backlog;
 use self::format::{RecordedCall, Recording, VERSION, stored_result};
 pub(crate) use self::in_progress::RecordingInProgress;
 use self::index::IndexEntry;
-pub(crate) use self::placeholder::parse_embedded_json;
 pub use self::recorder::{RecordError, Recorder};
 pub(crate) use self::replay::result_as_json;
 use self::ring::MODULES;

@@ -15,7 +15,7 @@ use sha2::Sha256;
 use super::parts::Part;
 use crate::telemetry::redaction::{
     Finder, MIN_LENGTH, base64_encodings, encodings, inner_secrets, is_encoded, is_padding,
-    noted_secrets, trimmed,
+    noted_secrets, parse_embedded_json, trimmed,
 };
 
 /// The annotation in which `kubectl apply` stores a copy of the object.
@@ -642,14 +642,6 @@ fn as_merge_patch(operation: &Value) -> Option<(Map<String, Value>, String)> {
 fn data_values<'s>(secret: &'s Map<String, Value>, field: &str) -> impl Iterator<Item = &'s Value> {
     let found = secret.get(field).and_then(Value::as_object);
     found.into_iter().flat_map(Map::values)
-}
-
-/// Parses a string that contains a JSON object or array.
-pub(crate) fn parse_embedded_json(text: &str) -> Option<Value> {
-    // With this escape for a backslash, a small text can nest hundreds of strings, and each would double the size of the placeholder.
-    let nests_cheaply = || text.contains(r"\u005c") || text.contains(r"\u005C");
-    let is_json = text.trim_start().starts_with(['{', '[']) && !nests_cheaply();
-    is_json.then(|| serde_json::from_str(text).ok()).flatten()
 }
 
 #[cfg(test)]

@@ -5,8 +5,8 @@ use std::collections::{BTreeSet, VecDeque};
 use configurator_core::document::Document;
 use serde_json::Value;
 
-use super::placeholder::parse_embedded_json;
 use crate::telemetry::redaction::MIN_LENGTH;
+use crate::telemetry::redaction::parse_embedded_json;
 
 /// The memory for remembered values, in bytes.
 const MAX_SIZE: usize = 1 << 20;

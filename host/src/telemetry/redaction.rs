@@ -25,6 +25,7 @@ use serde_json::Value;
 pub(crate) use self::answers::{
     credentials_in_response, credentials_in_text, may_issue_credentials,
 };
+pub(crate) use self::encodings::parse_embedded_json;
 pub(crate) use self::encodings::{base64_encodings, encodings, is_encoded, is_padding, trimmed};
 pub(crate) use self::finder::Finder;
 pub(crate) use self::gate::{Redact, Redacted};

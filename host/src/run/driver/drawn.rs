@@ -16,8 +16,9 @@ use serde_json::Value;
 
 use super::Driver;
 use super::held_log::Lines;
-use crate::recording::{parse_embedded_json, result_as_json};
+use crate::recording::result_as_json;
 use crate::telemetry::redaction::Source;
+use crate::telemetry::redaction::parse_embedded_json;
 
 /// The most repetitions of a call whose error does not recur.
 const MAX_REPETITIONS: u8 = 8;

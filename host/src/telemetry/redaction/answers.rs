@@ -6,7 +6,7 @@ use configurator_core::result::HttpResponse;
 use serde_json::Value;
 
 use super::commands::random_looking;
-use crate::recording::parse_embedded_json;
+use super::encodings::parse_embedded_json;
 
 /// The headers that describe a body or a connection.
 const PLAIN_HEADERS: [&str; 5] = ["content-type", "date", "etag", "server", "via"];

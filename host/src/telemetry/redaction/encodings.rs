@@ -189,3 +189,11 @@ fn escaped(text: &str, is_escaped: impl Fn(char) -> bool) -> String {
     }
     escaped
 }
+
+/// Parses a string that contains a JSON object or array.
+pub(crate) fn parse_embedded_json(text: &str) -> Option<serde_json::Value> {
+    // With this escape for a backslash, a small text can nest hundreds of strings, and each would double the size of the placeholder.
+    let nests_cheaply = || text.contains(r"\u005c") || text.contains(r"\u005C");
+    let is_json = text.trim_start().starts_with(['{', '[']) && !nests_cheaply();
+    is_json.then(|| serde_json::from_str(text).ok()).flatten()
+}
