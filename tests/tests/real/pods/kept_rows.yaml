@@ -14,10 +14,12 @@ spec:
         const [metadata, labels] = [{ name }, { app: name }];
         const stringData = { POSTGRES_PASSWORD: crypto.randomUUID() };
         const volumeMounts = [{ name: 'data', mountPath: '/var/lib/postgresql' }];
-        const main = { name: 'main', image: 'docker.io/library/postgres:18', envFrom: [{ secretRef: metadata }], volumeMounts };
+        const env = [{ name: 'PGDATA', value: '/var/lib/postgresql/pgdata' }];
+        const securityContext = { runAsUser: 999, runAsGroup: 999, fsGroup: 999 };
+        const main = { name: 'main', image: 'docker.io/library/postgres:18', env, envFrom: [{ secretRef: metadata }], volumeMounts };
         const spec = {
           selector: { matchLabels: labels },
-          template: { metadata: { labels }, spec: { containers: [main], terminationGracePeriodSeconds: 5 } },
+          template: { metadata: { labels }, spec: { containers: [main], securityContext, terminationGracePeriodSeconds: 5 } },
           volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } } }],
           persistentVolumeClaimRetentionPolicy: { whenDeleted: keepData ? 'Retain' : 'Delete' },
         };
