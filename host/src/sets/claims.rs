@@ -54,7 +54,10 @@ impl MemberActions<'_> {
         // The record of a StatefulSet stands for whichever claims it has had.
         self.record_left(key).await?;
         // Under a policy that has always been `Retain`, no claim has a reference.
-        let has_no_ties = !takes_claims_along(&live) && generation(&live) == Some(1);
+        let mut owners = self.run.members().iter();
+        let has_no_ties = !takes_claims_along(&live)
+            && generation(&live) == Some(1)
+            && !owners.any(|owner| owner_ties::ties_claims_to(&live, &owner.uid));
         if !stay || has_no_ties || claim_prefixes(&live).is_empty() {
             return Ok(None);
         }
@@ -195,16 +198,42 @@ impl MemberActions<'_> {
             .ok_or_else(|| invalid("admission has undone the change of its policy".to_owned()))
     }
 
+    /// Removes the reference to the owner that the template of a StatefulSet has given its claims.
+    pub(super) async fn free_claims(
+        self,
+        (key, live): (&MemberKey, &Value),
+        owner: &str,
+    ) -> Result<(), Fault> {
+        for claim in self.claims_of(key, live).await? {
+            if owner_ties::refers_to(&claim, owner) {
+                self.patch_claim(&claim, &[owner], None).await?;
+            }
+        }
+        Ok(())
+    }
+
     /// Removes a claim's references to the StatefulSet and, if its template has one, to the owner. The claim also gets the note that
     /// `configurator sets kept` lists.
     async fn untie(self, claim: &Value, workload: &str) -> Result<(), Fault> {
         let owners = self.run.members().iter().map(|owner| &*owner.uid);
         let holders = Vec::from_iter(owners.chain([workload]));
+        let own = text(claim, "/metadata/uid");
+        let note = self.note_of(Release::WithData, own).await?;
+        self.patch_claim(claim, &holders, note.as_deref()).await
+    }
+
+    /// Removes a claim's references to these uids, and adds a note.
+    async fn patch_claim(
+        self,
+        claim: &Value,
+        holders: &[&str],
+        note: Option<&str>,
+    ) -> Result<(), Fault> {
         let has_ties = |claim: &Value| holders.iter().any(|uid| owner_ties::refers_to(claim, uid));
         let (is_tied, mut patch) = (has_ties(claim), json!({"metadata": {}}));
         if is_tied {
             let mut untied = claim.clone();
-            for uid in &holders {
+            for uid in holders {
                 owner_ties::remove_reference(&mut untied, uid);
             }
             patch = json!({"metadata": {
@@ -212,9 +241,8 @@ impl MemberActions<'_> {
                 "resourceVersion": claim.pointer("/metadata/resourceVersion"),
             }});
         }
-        let own = text(claim, "/metadata/uid");
-        if let Some(note) = self.note_of(Release::WithData, own).await? {
-            released::add(&mut patch, &note);
+        if let Some(note) = note {
+            released::add(&mut patch, note);
         }
         if let Some(permit) = self.permit {
             permit.ready(None).await;

@@ -76,6 +76,7 @@ pub(super) async fn compile_set(
     let mut compiled = CompiledSet::new(Arc::new(checked), digests, kinds).map_err(invalid)?;
     compiled.add_earlier_digests(set);
     compiled.waits_for_status = options.is_some_and(|options| options.wait_for_status);
+    compiled.is_of_chart = super::is_chart(run);
     permissions::check_entries(run, &compiled)?;
     Ok(compiled)
 }

@@ -1,7 +1,7 @@
 //! The parts of the entries that the inventory keeps, so that any host can tell whether a member is ready without calling a handler.
 
 use configurator_core::desired::{Content, DesiredEntry};
-use configurator_core::graph::data::{self, Holding};
+use configurator_core::graph::data::Holding;
 use configurator_core::graph::entry::OnExisting;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{Presence, PresentMember};
@@ -83,10 +83,12 @@ impl LiveSet {
 
     /// Notes which secrets are keys. `read` has the entries whose members the handler has read.
     pub(super) fn record_keys(&mut self, read: impl Fn(&str) -> bool) {
-        let entries = self.desired.iter().flat_map(|desired| desired.members());
-        for (entry, key, _) in entries.filter(|(_, key, _)| Holding::of(key) == Holding::Secret) {
+        let Some(desired) = &self.desired else { return };
+        for (entry, key, _) in
+            (desired.members()).filter(|(_, key, _)| Holding::of(key) == Holding::Secret)
+        {
             if let Some(member) = (self.members.get(key)).and_then(|known| known.member.as_ref()) {
-                let is_key = Some(data::is_key(key, entry) || read(&entry.name));
+                let is_key = Some(desired.declares_key(key, entry) || read(&entry.name));
                 (self.stored.receipts).update(&member.nonce, |receipt| receipt.is_key = is_key);
             }
         }

@@ -2,7 +2,7 @@
 
 use configurator_cluster::objects::text;
 use configurator_core::desired::last_word::Authority;
-use configurator_core::desired::marks;
+use configurator_core::desired::{DesiredEntry, marks};
 use configurator_core::fault::Fault;
 use configurator_core::graph::data::{self, Holding, LastEntry, Leaving};
 use configurator_core::graph::deletion::TerminationPolicy;
@@ -14,7 +14,7 @@ use super::actions::{ActionOutcome, Entry, MemberActions, PreparedAction};
 use super::faults::invalid;
 use super::inventory::word::Word;
 use super::kinds::ServedKind;
-use super::live::LiveSet;
+use super::live::{CompiledSet, LiveSet};
 use super::planning::Goal;
 use super::snapshot::ReadSource;
 use super::transient::is_transient;
@@ -35,11 +35,18 @@ pub(super) struct Farewell {
     is_terminating: bool,
 }
 
+impl CompiledSet {
+    /// Returns whether an entry describes a key. Any Secret of a chart may have a password that only the release knows.
+    pub(super) fn declares_key(&self, key: &MemberKey, entry: &DesiredEntry) -> bool {
+        data::is_key(key, entry) || self.is_of_chart && !is_transient(&entry.name)
+    }
+}
+
 impl LiveSet {
     /// Returns whether a secret may be the only key to some data. In doubt, it is.
     pub(super) fn is_key(&self, key: &MemberKey) -> bool {
-        let entry = (self.desired.as_ref()).and_then(|desired| desired.entry_of(key));
-        let declared = entry.map(|(entry, _)| data::is_key(key, entry));
+        let declared = (self.desired.as_ref())
+            .and_then(|desired| Some(desired.declares_key(key, desired.entry_of(key)?.0)));
         let member = (self.members.get(key)).and_then(|known| known.member.as_ref());
         let noted = member.and_then(|member| self.stored.receipts.get(&member.nonce).is_key);
         declared == Some(true) || noted.or(declared).unwrap_or(true)
@@ -72,18 +79,15 @@ impl LiveSet {
         })
     }
 
-    /// Notes the keys among the members that leave in an attempt. Any Secret of a chart may have a password that only the release knows.
-    pub(super) fn note_leaving_keys(&mut self, goal: Goal<'_>, is_chart: bool) {
+    /// Notes the keys among the members that leave in an attempt.
+    pub(super) fn note_leaving_keys(&mut self, goal: Goal<'_>) {
         let has_entry = |key| {
             matches!(goal, Goal::Desired(..))
                 && (self.desired.as_ref()).is_some_and(|desired| desired.entry_of(key).is_some())
         };
         let secrets =
             (self.members.inventory()).filter(|(key, _)| Holding::of(key) == Holding::Secret);
-        let secrets = secrets.map(|(key, member)| {
-            let is_key = self.is_key(key) || is_chart && !is_transient(&member.facts.entry);
-            (key.clone(), is_key && !has_entry(key))
-        });
+        let secrets = secrets.map(|(key, _)| (key.clone(), self.is_key(key) && !has_entry(key)));
         for (key, is_key) in Vec::from_iter(secrets) {
             (self.members).change_standing(&key, |standing| standing.is_key = is_key);
         }

@@ -132,6 +132,7 @@ pub(crate) struct CompiledSet {
     has_store_members: bool,
     /// True if an object without a status is not healthy.
     pub(super) waits_for_status: bool,
+    pub(super) is_of_chart: bool,
 }
 
 /// One entry that a handler returned.
@@ -180,6 +181,7 @@ impl CompiledSet {
             has_store_members: graph.any(|entry| entry.key.partition().is_some()),
             by_key: by_key.collect(),
             waits_for_status: false,
+            is_of_chart: false,
             checked,
             digest: digests.all,
             key: digests.key,
@@ -409,7 +411,8 @@ impl LiveSet {
             health = Health::Waiting("the handler waits for its result".to_owned());
         }
         seen.wait = wait;
-        seen.refers_to_owner = owner_ties::refers_to(object, &self.stored.owner.uid);
+        seen.refers_to_owner = owner_ties::refers_to(object, &self.stored.owner.uid)
+            || owner_ties::ties_claims_to(object, &self.stored.owner.uid);
         let has_new_reference = seen.refers_to_owner
             && self
                 .seen

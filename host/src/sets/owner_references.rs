@@ -1,8 +1,9 @@
 //! Takes the owner's reference off the objects that the garbage collector must not take, if no write of their entries has done so.
 //!
 //! The host does not write a `create-only` entry again, nor one that waits or has left, and another client may have written the reference.
+//! The claim templates of an existing StatefulSet cannot change, so its claims lose the reference instead.
 
-use configurator_core::desired::owner_ties::Ties;
+use configurator_core::desired::owner_ties::{Ties, ties_claims_to};
 use configurator_core::fault::Fault;
 use configurator_core::graph::entry::OnExisting;
 use configurator_core::graph::member::MemberKey;
@@ -30,6 +31,9 @@ impl MemberActions<'_> {
             if let Some(kind) = kind {
                 let (member, owner) = ((key, &kind), &set.stored.owner.uid);
                 let live = self.read(member).await?;
+                if let Some(live) = live.as_ref().filter(|it| ties_claims_to(it, owner)) {
+                    self.free_claims((key, live), owner).await?;
+                }
                 self.remove_rest(member, live, |live| without_reference(live, owner))
                     .await?;
                 set.invalidate(key);

@@ -26,7 +26,7 @@ pub(super) struct MemberSnapshot {
     pub(super) status_before: Option<u64>,
     /// The StorageClass, if the object is a volume claim that no Pod has asked for.
     pub(super) unused_class: Option<Box<str>>,
-    /// True if the object has an owner reference to the owner of its set.
+    /// True if the object has an owner reference to the owner of its set, or gives its claims one.
     pub(super) refers_to_owner: bool,
     pub(super) evidence: Evidence,
     /// True if the object has the finalizer of a Configurator.

@@ -87,7 +87,7 @@ impl<'a> Attempt<'a> {
     ) -> Result<AttemptEnd, Fault> {
         set.has_faulty_entry = false;
         prepare_containers(self.run, set, goal);
-        set.note_leaving_keys(goal, super::is_chart(self.run));
+        set.note_leaving_keys(goal);
         if let Some(journal) = self.journal {
             let preview = PreviewAttempt::new(journal, &self.actions, &self.recorder);
             return Box::pin(preview.execute(set, goal, hold)).await;

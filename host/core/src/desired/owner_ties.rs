@@ -16,6 +16,10 @@ use crate::graph::entry::OnDelete;
 use crate::graph::member::MemberKey;
 use crate::graph::object;
 
+/// The claim templates of a StatefulSet, and the path of their owner references.
+const TEMPLATES: &str = "/spec/volumeClaimTemplates";
+const TEMPLATE_REFERENCES: &str = ".spec.volumeClaimTemplates[*].metadata.ownerReferences";
+
 /// What a set says about the deletion of its members.
 #[derive(Debug, Clone, Copy)]
 pub struct Ties {
@@ -50,6 +54,13 @@ pub fn refers_to(object: &Value, uid: &str) -> bool {
     let references =
         crate::field::at(object, "/metadata/ownerReferences").and_then(Value::as_array);
     references.is_some_and(|all| all.iter().any(|reference| text(reference, "/uid") == uid))
+}
+
+/// Returns whether a StatefulSet gives its claims an owner reference to this uid.
+#[must_use]
+pub fn ties_claims_to(workload: &Value, uid: &str) -> bool {
+    let templates = crate::field::at(workload, TEMPLATES).and_then(Value::as_array);
+    templates.is_some_and(|all| all.iter().any(|template| refers_to(template, uid)))
 }
 
 /// Removes an object's owner reference to this uid, and returns whether it had one.
@@ -104,9 +115,20 @@ impl DesiredSet {
                 continue;
             }
             let mut object = document.to_value();
-            let is_allowed = object::describe(&object)
-                .is_ok_and(|found| ties.allows_reference(&found.key, entry.on_delete));
+            let key = object::describe(&object).ok().map(|found| found.key);
+            let is_allowed =
+                (key.as_ref()).is_some_and(|key| ties.allows_reference(key, entry.on_delete));
             let mut has_changed = !is_allowed && remove_reference(&mut object, uid);
+            if key.is_some_and(|key| Holding::of(&key) == Holding::Claims)
+                && ties_claims_to(&object, uid)
+                && let Some(Value::Array(templates)) = object.pointer_mut(TEMPLATES)
+            {
+                for template in templates {
+                    has_changed |= remove_reference(template, uid);
+                }
+                // The templates of an existing StatefulSet are immutable.
+                entry.ignored_paths.push(TEMPLATE_REFERENCES.to_owned());
+            }
             if let Some(owner) = &owner {
                 has_changed |= remove_copied_marks(&mut object, owner);
             }

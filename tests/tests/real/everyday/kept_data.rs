@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::last_words::{CLAIM, SECRET, backup, claim};
 use super::replacements::{STATEFUL_SET, database};
 use super::{CONFIGURATOR, THING, member, pass};
-use crate::sets::scene::{CONFIG_MAP, Scene, entry, thing_entry};
+use crate::sets::scene::{CONFIG_MAP, Scene, entry, on_both, thing_entry};
 use crate::sets::stores::secret;
 
 fn login(value: &str) -> Value {
@@ -496,8 +496,12 @@ async fn a_key_stays_with_claims_that_the_host_has_never_seen() -> Result<()> {
 
 #[tokio::test(start_paused = true)]
 async fn a_key_stays_with_the_claims_of_a_member_that_someone_has_deleted() -> Result<()> {
-    for (kind, name) in [(STATEFUL_SET, "db"), (CONFIG_MAP, "inner")] {
-        let scene = Scene::embedded("deleted-by-hand").await?;
+    for (kind, name, restarts) in [
+        (STATEFUL_SET, "db", false),
+        (STATEFUL_SET, "db", true),
+        (CONFIG_MAP, "inner", true),
+    ] {
+        let mut scene = Scene::embedded("deleted-by-hand").await?;
         let holder = match kind {
             STATEFUL_SET => database("1Gi"),
             _ => {
@@ -515,7 +519,9 @@ async fn a_key_stays_with_the_claims_of_a_member_that_someone_has_deleted() -> R
         let holders = scene.api(kind.0, kind.1).await?;
         holders.delete(name, &DeleteParams::background()).await?;
         pass(10).await;
-        let scene = scene.restart().await?;
+        if restarts {
+            scene = scene.restart().await?;
+        }
         scene.delete_owner("web").await?;
         pass(10).await;
         scene.suspend("web", false).await?;
@@ -597,3 +603,62 @@ async fn a_claim_that_stays_loses_the_reference_that_its_template_gave_it() -> R
     assert!(scene.has(CLAIM, "data-db-0").await?);
     scene.world.stop().await
 }
+
+/// Returns the reference to a new owner `web`, and the entry of a StatefulSet whose claim template has it.
+async fn tied_database(scene: &Scene) -> Result<(Value, Value)> {
+    scene.owner("web", json!([entry("a", "1")])).await?;
+    scene.until_state("web", "Ready").await?;
+    let uid = &scene.existing(CONFIG_MAP, "web").await?["metadata"]["uid"];
+    let owners = json!([{"apiVersion": "v1", "kind": "ConfigMap", "name": "web", "uid": uid}]);
+    let mut workload = database("1Gi");
+    workload["object"]["spec"]["volumeClaimTemplates"][0]["metadata"]["ownerReferences"] =
+        owners.clone();
+    workload["readyWhen"] = json!("exists");
+    Ok((owners, workload))
+}
+
+const TEMPLATE_OWNERS: &str = "/spec/volumeClaimTemplates/0/metadata/ownerReferences";
+
+on_both!(
+    a_new_claim_template_does_not_refer_to_the_owner,
+    async |scene: Scene| {
+        let (_, workload) = tied_database(&scene).await?;
+        scene.owner("web", json!([workload])).await?;
+        (scene.world)
+            .until("the StatefulSet exists", async || {
+                scene.has(STATEFUL_SET, "db").await
+            })
+            .await?;
+        let live = scene.existing(STATEFUL_SET, "db").await?;
+        assert_eq!(live.pointer(TEMPLATE_OWNERS), None);
+        scene.world.stop().await
+    }
+);
+
+on_both!(
+    the_claims_of_an_existing_template_lose_their_reference_to_the_owner,
+    async |scene: Scene| {
+        let (owners, mut workload) = tied_database(&scene).await?;
+        let mut volume = claim(None)["object"].take();
+        volume["metadata"] =
+            json!({"namespace": scene.name, "name": "data-db-0", "ownerReferences": owners});
+        scene.world.apply(&volume).await?;
+        let mut existing = workload["object"].clone();
+        existing["metadata"]["namespace"] = json!(scene.name);
+        scene.world.apply(&existing).await?;
+        let before = scene.existing(STATEFUL_SET, "db").await?;
+        workload["onExisting"] = json!("adopt");
+        scene.owner("web", json!([workload])).await?;
+        let is_free = async || {
+            let claim = scene.existing(CLAIM, "data-db-0").await?;
+            let all = claim["metadata"]["ownerReferences"].as_array();
+            Ok(all.is_none_or(|all| !all.contains(&owners[0])))
+        };
+        scene.world.until("the claim is free", is_free).await?;
+        scene.until_state("web", "Ready").await?;
+        let after = scene.existing(STATEFUL_SET, "db").await?;
+        assert_eq!(after["metadata"]["uid"], before["metadata"]["uid"]);
+        assert_eq!(after.pointer(TEMPLATE_OWNERS), Some(&owners));
+        scene.world.stop().await
+    }
+);

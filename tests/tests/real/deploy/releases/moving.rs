@@ -20,6 +20,13 @@ data:
   password: {{ $old | default (randAlphaNum 16 | b64enc) }}
   url: {{ printf "db://%s:%s@db" .Values.user $session | b64enc }}
   key: {{ genPrivateKey "ecdsa" | b64enc }}
+{{- if .Values.admin }}
+---
+apiVersion: v1
+kind: Secret
+metadata: {name: {{ .Release.Name }}-admin}
+stringData: {password: {{ .Values.admin }}}
+{{- end }}
 {{- if .Values.persistence }}
 ---
 apiVersion: v1
@@ -59,7 +66,7 @@ async fn scene(rules: Value) -> Result<(Scene, TempDir)> {
         ("Chart.yaml", "{apiVersion: v2, name: web, version: 1.0.0}"),
         (
             "values.yaml",
-            "{user: ann, persistence: true, annotations: {}, delay: 0}",
+            "{user: ann, persistence: true, annotations: {}, delay: 0, admin: ''}",
         ),
         ("templates/all.yaml", OBJECTS),
     ] {
@@ -241,5 +248,17 @@ async fn a_password_stays_with_its_claim_for_the_next_release() -> Result<()> {
     scene.deployed("db", 1).await?;
     scene.kubectl("delete app db");
     assert_eq!(scene.kubectl("get secrets,pvc -o name"), "");
+    scene.stop("TERM")
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_secret_that_the_chart_drops_stays_with_its_claim() -> Result<()> {
+    let (mut scene, _chart) = scene(json!([])).await?;
+    for (revision, admin) in [(1, "sesame"), (2, "")] {
+        scene.apply("db", &json!({"admin": admin}));
+        scene.deployed("db", revision).await?;
+    }
+    let password = scene.kubectl("get secret db-admin -o jsonpath={.data.password}");
+    assert_eq!(password, "c2VzYW1l");
     scene.stop("TERM")
 }
