@@ -80,7 +80,7 @@ func (f *FakeCluster) http(request configurator.Request, call configurator.HTTPO
 		return &result, nil
 	}
 	kind := configurator.ResourceMutation
-	if slices.Contains([]int{429, 502, 504, 520, 524}, status) {
+	if slices.Contains([]int{302, 408, 429, 502, 504, 520, 524}, status) {
 		kind = configurator.HTTPUnavailable
 	}
 	refused, _ := failed(request.Name, kind, fmt.Sprint("the server responded with ", status))

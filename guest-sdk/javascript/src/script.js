@@ -122,7 +122,7 @@ export function judged({ requestName, operation, onError }, result) {
   if (onlyReads || (status >= 200 && status < 300) || ['POST 303', 'DELETE 404', 'DELETE 410'].includes(`${method} ${status}`)) {
     return result;
   }
-  const kind = [429, 502, 504, 520, 524].includes(status) ? 'http-unavailable' : 'resource-mutation';
+  const kind = [302, 408, 429, 502, 504, 520, 524].includes(status) ? 'http-unavailable' : 'resource-mutation';
   const failed = Result.failed(requestName, kind, `the server responded with ${status}`, { status });
   const [own, other] = /** @type {Untyped[]} */ ([result, failed]);
   own.toWire().error = other.toWire().error;

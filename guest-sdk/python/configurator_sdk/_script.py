@@ -126,7 +126,7 @@ def judged(request: wire.ResourceRequest, call: wire.HttpRequest, result: Result
     only_reads = mark == "read" or (mark != "false" and call.method in ("GET", "HEAD", "OPTIONS", "TRACE"))
     if only_reads or 200 <= status < 300 or (call.method, status) in (("POST", 303), ("DELETE", 404), ("DELETE", 410)):
         return result
-    kind = ErrorKind.HTTP_UNAVAILABLE if status in (429, 502, 504, 520, 524) else ErrorKind.RESOURCE_MUTATION
+    kind = ErrorKind.HTTP_UNAVAILABLE if status in (302, 408, 429, 502, 504, 520, 524) else ErrorKind.RESOURCE_MUTATION
     result.to_wire().error = Result.failed(result.name, kind, f"the server responded with {status}", status=status).error
     return result if request.on_error == wire.OnError.CATCH_ERROR else result.succeeded()
 

@@ -69,7 +69,7 @@ pub struct Settings {
     pub in_cluster: bool,
     /// The settings for keeping [the state of the host](program.md#where-the-state-is) in the cluster.
     pub cluster_store: ClusterStoreSettings,
-    /// Let handlers write to a store in memory on a cluster. Set this only if their keys are a cache, because a restart loses them.
+    /// Run Configurators on stores in memory on a cluster. A restart loses their keys, and may repeat their HTTP writes.
     pub keys_in_memory: bool,
     /// The settings for using [etcd](program.md#etcd) as the config store.
     pub etcd: EtcdSettings,

@@ -11,6 +11,7 @@
 //! effects/{uid of the configurator}/{uid of the object}/{scope}/random     the key of an unfinished run's fresh numbers
 //! ```
 
+mod draws;
 pub(crate) mod renewals;
 mod restore;
 mod run_keys;
@@ -37,9 +38,10 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
+use self::draws::Draws;
 use self::run_keys::{ChosenKey, StoredKey};
-pub(crate) use self::writes::KeyedPlan;
 use self::writes::WriteRecord;
+pub(crate) use self::writes::{KeyedPlan, uses_up_answers};
 use crate::records::identity::Origins;
 use crate::records::part::Part;
 use crate::records::seal::{HostKey, StateKey};
@@ -89,6 +91,7 @@ pub(crate) struct RunEffects {
     objects: BTreeMap<String, ObjectEffects>,
     /// The key of the run's fresh numbers, if it has any.
     pub(crate) run_key: Option<ChosenKey>,
+    pub(crate) draws: Draws,
 }
 
 #[derive(Default)]
@@ -307,7 +310,7 @@ impl Effects {
         if let Some(record) = &mut record
             && record.trigger == trigger.digest
             && !trigger.is_same(&record.trigger, record.scheduled_at)
-            && writes::uses_up_answers(run)
+            && uses_up_answers(run)
             && !run.origins().any(is_tick)
             && entries.iter().any(has_answer)
         {

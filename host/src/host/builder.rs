@@ -173,7 +173,8 @@ impl HostBuilder {
         self
     }
 
-    /// Like [`volatile_config_store`](Self::volatile_config_store), for the host's own records. Sets, machines and ledgers need them.
+    /// Like [`volatile_config_store`](Self::volatile_config_store), for the host's own records. Sets, machines and ledgers need them, and
+    /// a Configurator that may send a POST or PATCH waits for them.
     #[must_use]
     pub const fn volatile_records(mut self, is_volatile: bool) -> Self {
         self.volatile.records = is_volatile;

@@ -433,6 +433,9 @@ impl Driver {
         if let RunEnd::Finished(_) = &end {
             self.context.cache.forget_absences(&self.run);
         }
+        if self.effects.draws.has_sent() {
+            Box::pin(self.end_draws()).await;
+        }
         if end.has_done_its_work(self.run.has_phases_left()) {
             Box::pin(self.end_writes(&end)).await;
         }

@@ -8,9 +8,11 @@ use std::collections::{BTreeSet, HashMap};
 use configurator_core::desired::marks;
 use configurator_core::fault::Fault;
 use configurator_core::graph::Graph;
+use configurator_core::graph::data::Holding;
 use configurator_core::graph::deletion::{Deletion, DeletionState};
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::members::Members;
+use configurator_core::graph::observation::Presence;
 use configurator_core::graph::plan::{EntryState, Plan, SetState};
 use configurator_core::graph::removal::RemovalState;
 use configurator_core::time::Timestamp;
@@ -421,6 +423,18 @@ impl super::live::LiveSet {
         };
         !self.attempts.is_empty()
             || entries.any(|entry| entry.key.partition().is_none() && !is_created(&entry.key))
+    }
+
+    /// Returns whether each secret of the set exists, and no server has rejected a write of one.
+    pub(crate) fn has_its_secrets(&self) -> bool {
+        let exists = |key: &MemberKey| {
+            let found = self.members.get(key).map(|known| &known.observation.found);
+            matches!(found, Some(Presence::Present(_))) && !self.attempts.contains_key(key)
+        };
+        self.desired.as_ref().is_some_and(|desired| {
+            (desired.members())
+                .all(|(_, key, _)| Holding::of(key) != Holding::Secret || exists(key))
+        })
     }
 
     /// Describes a member that has failed, or whose last action a server rejected.

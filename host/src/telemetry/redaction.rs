@@ -25,6 +25,7 @@ use serde_json::Value;
 pub(crate) use self::answers::{
     credentials_in_response, credentials_in_text, may_issue_credentials,
 };
+pub(crate) use self::differences::differences;
 pub(crate) use self::encodings::parse_embedded_json;
 pub(crate) use self::encodings::{base64_encodings, encodings, is_encoded, is_padding, trimmed};
 pub(crate) use self::finder::Finder;
@@ -32,7 +33,7 @@ pub(crate) use self::gate::{Redact, Redacted};
 use self::matcher::{CUT, Matcher, SHORT_TEXT};
 pub(crate) use self::parts::inner_secrets;
 pub(crate) use self::sources::{
-    Source, is_container_output, limit_notes, noted_secrets, results_in,
+    Source, is_container_output, limit_notes, noted_secrets, results_in, secret_values,
 };
 
 /// The text that replaces a secret.

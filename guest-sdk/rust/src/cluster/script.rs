@@ -77,7 +77,7 @@ impl Script {
         let kind = match (&*call.method, status) {
             _ if !has("false") && (is_safe || has("read")) => return Ok(result),
             (_, 200..300) | ("POST", 303) | ("DELETE", 404 | 410) => return Ok(result),
-            (_, 429 | 502 | 504 | 520 | 524) => ErrorKind::HttpUnavailable,
+            (_, 302 | 408 | 429 | 502 | 504 | 520 | 524) => ErrorKind::HttpUnavailable,
             _ => ErrorKind::ResourceMutation,
         };
         let message = format!("the server responded with {status}");

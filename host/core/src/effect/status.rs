@@ -11,7 +11,7 @@ use crate::time::Timestamp;
 pub enum Verdict {
     /// The server has executed it, or had nothing left to delete.
     Succeeded,
-    /// A gateway has no answer from the server behind it.
+    /// A gateway has no answer from the server behind it, or servers send the status both before and after the effect.
     Unknown,
     /// The server has refused it, or points elsewhere. The host follows no redirect.
     Refused,
@@ -23,8 +23,8 @@ impl Verdict {
     pub fn of(method: &str, status: u16) -> Self {
         match (method, status) {
             (_, 200..300) | ("POST", 303) | ("DELETE", 404 | 410) => Self::Succeeded,
-            // Cloudflare has its own numbers.
-            (_, 502 | 504 | 520 | 524) => Self::Unknown,
+            // A 302 leads to the result of a form, or to a login. A 408 may cut off a request that goes on. Cloudflare has its own numbers.
+            (_, 302 | 408 | 502 | 504 | 520 | 524) => Self::Unknown,
             _ => Self::Refused,
         }
     }
@@ -58,8 +58,8 @@ mod tests {
         for (method, statuses, verdict) in [
             ("POST", &[200, 202, 204, 303][..], Succeeded),
             ("DELETE", &[204, 404, 410], Succeeded),
-            ("PUT", &[502, 504, 520, 524], Unknown),
-            ("POST", &[301, 302, 307, 401, 404, 409, 500, 503], Refused),
+            ("PUT", &[302, 408, 502, 504, 520, 524], Unknown),
+            ("POST", &[301, 307, 401, 404, 409, 500, 503], Refused),
             ("PUT", &[303, 304, 404, 410], Refused),
         ] {
             for status in statuses {

@@ -1,5 +1,6 @@
 //! The condition `Durable`: what a restart of the host takes from a Configurator.
 
+use configurator_core::effect::renewal::is_idempotent;
 use configurator_resource::{ConfigVerbSpec, ConfiguratorSpec, DeletionBySpec, SecretVerbSpec};
 use configurator_sinks::is_safe;
 
@@ -8,9 +9,10 @@ use crate::host_context::Volatile;
 
 const KEYS: &str = "spec.capabilities has rules for the config store, which each host keeps in memory, so a restart or a hand-over loses \
     the handlers' keys; configure etcd, or a volume for a single host";
-pub(super) const LACKS_STORE: &str = "spec.capabilities allows writes to a store that this host keeps in memory, so only webhooks and \
-    cleanups run. For keys, configure etcd, or a volume for a single host (persistence.enabled in the chart); for secrets, the cluster \
-    store, Vault or a volume. If the handlers write only a cache, set the host's setting keys_in_memory";
+pub(super) const LACKS_STORE: &str = "spec.capabilities allows writes to a store that this host keeps in memory, or a POST or PATCH whose \
+    record it would keep there, so only webhooks and cleanups run. For keys, configure etcd, or a volume for a single host \
+    (persistence.enabled in the chart); for secrets and records, the cluster store or a volume. If the handlers write only a cache, and \
+    their requests may happen twice, set the host's setting keys_in_memory";
 const STATE: &str = "the host keeps records or secrets of this Configurator in memory. After a restart, it refuses sets and machines until \
     you run `configurator store reseal`. It can miss cleanups and ticks, repeat HTTP requests, and lose generated secrets and earlier \
     source code; apply the output of `configurator rbac --cluster-store --separate` and start the host with --cluster-store, or \
@@ -21,14 +23,20 @@ pub(crate) fn loses_keys(volatile: Volatile, spec: &ConfiguratorSpec) -> bool {
     volatile.keys && !spec.capabilities.configstore.is_empty()
 }
 
-/// Returns whether the handlers may write keys or secrets that a restart would lose, and nobody has accepted that.
+/// Returns whether the handlers may write keys or secrets that a restart would lose, or send requests that it would repeat, and nobody has
+/// accepted that.
 pub(crate) fn lacks_store(volatile: Volatile, spec: &ConfiguratorSpec) -> bool {
     let mut verbs = (spec.capabilities.configstore.iter()).flat_map(|rule| &rule.verbs);
     let may_write = verbs.any(|it| matches!(it, ConfigVerbSpec::Create | ConfigVerbSpec::Update));
     let mut verbs = (spec.capabilities.secretstore.iter()).flat_map(|rule| &rule.verbs);
     let may_write_secrets =
         verbs.any(|it| matches!(it, SecretVerbSpec::Create | SecretVerbSpec::Update));
-    !volatile.allows_keys && (volatile.keys && may_write || volatile.secrets && may_write_secrets)
+    let mut methods = spec.capabilities.http.iter().flat_map(|rule| &rule.methods);
+    let may_create = methods.any(|method| !is_safe(method) && !is_idempotent(method));
+    !volatile.allows_keys
+        && (volatile.keys && may_write
+            || volatile.secrets && may_write_secrets
+            || volatile.records && may_create)
 }
 
 /// Returns whether a restart loses records or secrets that the Configurator needs.
@@ -113,6 +121,30 @@ mod tests {
             assert!(!loses(false, false), "{spec}");
             assert_eq!(loses(true, false), needs_records, "{spec}");
             assert_eq!(loses(false, true), needs_secrets, "{spec}");
+        }
+    }
+
+    #[test]
+    fn only_a_request_that_must_not_happen_twice_needs_durable_records() {
+        for (method, records, allows_keys, is_lacking) in [
+            ("POST", true, false, true),
+            ("*", true, false, true),
+            ("PUT", true, false, false),
+            ("POST", false, false, false),
+            ("POST", true, true, false),
+        ] {
+            let spec = json!({
+                "watch": {"apiVersion": "v1", "kind": "Service"}, "module": {"file": "a.wasm"},
+                "capabilities": {"http": [{"hosts": ["a.example"], "methods": [method]}]},
+            });
+            let volatile = Volatile {
+                keys: true,
+                allows_keys,
+                records,
+                secrets: true,
+            };
+            let found = lacks_store(volatile, &serde_json::from_value(spec).unwrap());
+            assert_eq!(found, is_lacking, "{method} {records} {allows_keys}");
         }
     }
 }

@@ -22,6 +22,7 @@ use configurator_sinks::configstore::Fence;
 use serde::{Deserialize, Serialize};
 
 use self::asked::AskedWrite;
+use super::draws::Unsaved;
 use super::renewals::{Change, Renewals};
 use super::{Effects, RunEffects, cipher_of, prefix_of, store_fault};
 use crate::effects::executor::IdempotencyKeys;
@@ -68,6 +69,8 @@ pub(super) struct WriteRecord {
     is_change: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) renewal: Option<Renewal>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) unsaved: Option<Unsaved>,
 }
 
 /// A response, and whether the host may have redacted it.
@@ -233,6 +236,7 @@ impl Effects {
                 request: write.request,
                 repetition: write.repetition,
                 kept: write.kept,
+                has_draw: known.draws.is_in_write(&name),
                 is_requested: members
                     .iter()
                     .any(|member| self.take_resend(&member.uid, &step.request.name)),
@@ -349,6 +353,7 @@ impl Effects {
                         }
                         Some(_) if result.error.is_some() => {
                             record.last.outcome = Outcome::Refused(self.clock.now());
+                            record.unsaved = None;
                         }
                         Some(response) if record.is_guarded => {
                             let answer = (response, findings.is_redacted);
@@ -382,7 +387,12 @@ impl Effects {
     }
 
     /// Changes or removes an entry. The object's next write to the store takes that along.
-    fn set_later(&self, (uid, key): (&str, &str), text: Option<String>, known: &mut RunEffects) {
+    pub(super) fn set_later(
+        &self,
+        (uid, key): (&str, &str),
+        text: Option<String>,
+        known: &mut RunEffects,
+    ) {
         let object = known.objects.get_mut(uid);
         if object
             .and_then(|object| object.set(key, text.clone()))
@@ -443,6 +453,7 @@ impl Effects {
                         continue;
                     };
                     record.answer.take_if(|_| drops_answers);
+                    record.unsaved.take_if(|_| !needs_answers);
                     if record.last.outcome == Outcome::Unknown
                         && !std::mem::replace(&mut record.is_reported, true)
                     {
@@ -528,7 +539,7 @@ fn writes_of<'p>(plan: &'p Plan, run: &Run) -> Vec<PlannedWrite<'p>> {
 
 /// Returns whether the success of a run ends the use of its answers. A step and a cleanup may be repeated until their end is stored, and
 /// have a cause of their own.
-pub(super) fn uses_up_answers(run: &Run) -> bool {
+pub(crate) fn uses_up_answers(run: &Run) -> bool {
     run.chain() == Chain::Phases && run.role() != Some(Role::Node)
 }
 

@@ -183,6 +183,12 @@ impl Driver {
         {
             return self.run.refuse_output(fault);
         }
+        if let Ok(output) = &result
+            && let Err(fault) = self.check_draws(output).await
+        {
+            let reaction = fault.kind.reaction();
+            return self.run.on_host_failure(host_failure(fault, reaction));
+        }
         self.run.on_call(result, context.clock.now())
     }
 

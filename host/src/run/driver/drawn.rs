@@ -6,6 +6,8 @@
 
 use std::sync::Arc;
 
+use configurator_core::effect::may_write;
+use configurator_core::fault::Fault;
 use configurator_core::handler::{CallFault, CallLimits, HandlerOutput, Outcome};
 use configurator_core::rounds::is_suspension;
 use configurator_core::run::Call;
@@ -17,6 +19,7 @@ use serde_json::Value;
 use super::Driver;
 use super::held_log::Lines;
 use crate::recording::result_as_json;
+use crate::shards::Permit;
 use crate::telemetry::redaction::Source;
 use crate::telemetry::redaction::parse_embedded_json;
 
@@ -47,12 +50,45 @@ impl Driver {
             let guest = guest.with_fresh_key([key; 32]);
             let (repeated, log) = self.repeat(&guest, (call, module), limits).await;
             public += &Texts::of(&repeated, &log).values;
+            if let Ok(output) = result
+                && !has_raised(result)
+                && may_write(&self.run.configurator().capabilities)
+            {
+                let other = repeated.as_ref().unwrap_or(output);
+                (self.effects.draws).note_output(self.run.phase(), output, other);
+            }
             if has_raised(&repeated) || !has_raised(result) {
                 break;
             }
         }
         let live = live.values;
         self.learn(vec![Source::Drawn { live, public }]).await;
+    }
+
+    /// Refuses the last output of an attempt that would store another password than an earlier attempt has sent.
+    pub(super) async fn check_draws(&mut self, output: &HandlerOutput) -> Result<(), Fault> {
+        let is_last = !is_suspension(output) && !self.run.has_phases_left();
+        if !is_last || !self.effects.draws.stores_unsent() {
+            return Ok(());
+        }
+        let (effects, fences) = (
+            &self.context.effects,
+            Permit::fences_of(self.permit.as_deref()),
+        );
+        Box::pin(effects.check_draws(&self.run, &mut self.effects, fences)).await
+    }
+
+    /// Notes which of the drawn values that this attempt has sent are stored.
+    pub(super) async fn end_draws(&mut self) {
+        let context = &self.context;
+        if let (true, Some(sets), [owner]) =
+            (self.has_reconciled, &context.sets, self.run.members())
+            && sets.peek(&owner.uid, |set| set.has_its_secrets()) == Some(true)
+        {
+            self.effects.draws.note_members();
+        }
+        let fences = Permit::fences_of(self.permit.as_deref());
+        context.effects.end_draws(&mut self.effects, fences).await;
     }
 
     /// Makes a call that has no effect, and returns its result and its log.

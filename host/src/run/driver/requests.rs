@@ -6,7 +6,7 @@ use configurator_core::effect::Findings;
 use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::plan::{Failure, Plan, PlannedAction, PlannedStep};
 use configurator_core::request::{KubernetesVerb, Operation};
-use configurator_core::run::{Chain, RunEnd, Step, host_failure};
+use configurator_core::run::{Chain, RunEnd, RunTrigger, Step, host_failure};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
@@ -15,7 +15,7 @@ use crate::effects::call_mode::CallMode;
 use crate::effects::executor::{
     Executor, GraphPlan, IdempotencyKeys, PlanOutcome, ReadyConditions, SendContext,
 };
-use crate::effects::idempotency::KeyedPlan;
+use crate::effects::idempotency::{KeyedPlan, uses_up_answers};
 use crate::effects::slow_servers::{SLOW, Turns};
 use crate::run::sending::{self, Sending};
 use crate::shards::Permit;
@@ -80,6 +80,7 @@ impl Driver {
             return Step::Finish(self.run.restart(failure));
         }
         self.run.note(findings);
+        self.effects.draws.note_results(&executed.results);
         let requests = plan.steps.iter().map(|step| &step.request);
         self.learn(Source::of_exchange(requests, &executed.results))
             .await;
@@ -196,6 +197,7 @@ impl Driver {
             }
             _ => false,
         };
+        let needs_answers = needs_answers || !self.store_ticks().await;
         let ending = (context.effects).end_guards(run, needs_answers, &mut self.effects, fences);
         for (member, open) in ending.await {
             let message = format!(
@@ -204,6 +206,23 @@ impl Driver {
             (context.executor).warn_about_object(run, member, &self.redactor, message);
         }
         context.effects.remove_run_key(run, fences).await;
+    }
+
+    /// Stores the ticks of a run that has succeeded. Returns false if a restart would repeat one.
+    async fn store_ticks(&self) -> bool {
+        let (records, run) = (self.context.ticks.as_ref(), &self.run);
+        let Some(records) = records.filter(|it| it.is_enabled() && uses_up_answers(run)) else {
+            return true;
+        };
+        let fences = Permit::fences_of(self.permit.as_deref());
+        for (member, origin) in run.members().iter().zip(Vec::from_iter(run.origins())) {
+            if let RunTrigger::Tick { time } = origin.trigger
+                && (records.record(&member.key, &member.uid, time, fences).await).is_err()
+            {
+                return false;
+            }
+        }
+        true
     }
 
     async fn send(

@@ -8,7 +8,7 @@ use super::matcher::is_in_token;
 const MAX_TOKEN: usize = 128;
 
 /// Returns the phrases of `text` that `other` lacks, their [cores](core_of), and the tokens in them that it lacks too.
-pub(super) fn differences<'a>(text: &'a str, other: &str) -> BTreeSet<&'a str> {
+pub(crate) fn differences<'a>(text: &'a str, other: &str) -> BTreeSet<&'a str> {
     let (phrases, common) = (phrases(text, other), BTreeSet::from_iter(tokens(other)));
     let tokens = phrases.iter().flat_map(|phrase| tokens(phrase));
     let mut found = BTreeSet::from_iter(tokens.filter(|token| !common.contains(token)));

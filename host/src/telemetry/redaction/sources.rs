@@ -99,14 +99,6 @@ impl Source {
         let mut sources = Vec::from_iter(Self::of_commands(requests.clone(), input));
         for request in requests {
             match &request.operation {
-                Operation::Secret(secret) => {
-                    sources.extend(secret.value.clone().map(Self::Returned))
-                }
-                Operation::Kubernetes(request)
-                    if request.group.is_empty() && request.plural == "secrets" =>
-                {
-                    sources.extend(request.body.clone().map(Self::Secret));
-                }
                 Operation::Kubernetes(request) if request.plural == "tokenreviews" => {
                     sources.extend(request.body.clone().map(Self::Review));
                 }
@@ -117,19 +109,31 @@ impl Source {
                         .filter(|(name, _)| is_credential(name));
                     sources.extend(credentials.map(|(_, value)| Self::Header(value.clone())));
                 }
-                Operation::Kubernetes(_)
-                | Operation::Config(_)
-                | Operation::Extension(_)
-                | Operation::Exec(_) => {}
+                operation => sources.extend(Self::of_write(operation)),
             }
         }
         let entries = output.desired.iter().flat_map(|set| &set.entries);
-        sources.extend(entries.filter_map(|entry| match &entry.content {
+        sources.extend(entries.filter_map(|entry| Self::of_entry(&entry.content)));
+        sources
+    }
+
+    /// Returns what a request writes to a Secret or the secret store.
+    fn of_write(operation: &Operation) -> Option<Self> {
+        match operation {
+            Operation::Secret(secret) => secret.value.clone().map(Self::Returned),
+            Operation::Kubernetes(it) if it.group.is_empty() && it.plural == "secrets" => {
+                it.body.clone().map(Self::Secret)
+            }
+            _ => None,
+        }
+    }
+
+    fn of_entry(content: &Content) -> Option<Self> {
+        match content {
             Content::Secret(secret) => secret.value.clone().map(Self::Returned),
             Content::Kubernetes(object) => Self::of_object(object),
             Content::Config(_) => None,
-        }));
-        sources
+        }
     }
 
     /// Returns the sources in executed requests and their results.
@@ -200,7 +204,10 @@ impl Source {
             | Self::Output(document)
             | Self::Secret(document) => document.size(),
             Self::Header(text) | Self::Failure(text) => text.len(),
-            Self::Answer(response) => response.body.len(),
+            Self::Answer(response) => {
+                let headers = response.headers.iter().map(|(_, value)| value.len());
+                response.body.len() + headers.sum::<usize>()
+            }
             Self::Commands(commands, received) => {
                 let arguments = commands
                     .iter()
@@ -217,6 +224,32 @@ impl Source {
             Self::Drawn { live, public } => live.len() + public.len(),
         }
     }
+}
+
+/// Returns the values that an output writes to Secrets or the secret store, each with the name of its request. An entry has none.
+pub(crate) fn secret_values(output: &HandlerOutput) -> Vec<(Option<&str>, String)> {
+    let requests = output.requests.resource_requests.iter();
+    let requests = requests.map(|it| (Some(&*it.name), Source::of_write(&it.operation)));
+    let entries = output.desired.iter().flat_map(|set| &set.entries);
+    let entries = entries.map(|entry| (None, Source::of_entry(&entry.content)));
+    let mut found = Vec::new();
+    for (request, source) in requests.chain(entries) {
+        match source {
+            Some(Source::Returned(value)) => {
+                for_each_text("", &value.to_value(), &mut |_, text| {
+                    found.push((request, text.to_owned()));
+                })
+            }
+            Some(Source::Secret(secret) | Source::Object(secret)) => {
+                let secret = secret.to_value();
+                if matches!(text(&secret, "/kind"), "" | "Secret") {
+                    found.extend(values_of(&secret).map(|(_, value)| (request, value)));
+                }
+            }
+            _ => {}
+        }
+    }
+    found
 }
 
 fn watched_objects(input: &HandlerInput) -> impl Iterator<Item = &Document> {

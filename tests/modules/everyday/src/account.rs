@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use configurator_sdk::http::{self, Http};
-use configurator_sdk::kubernetes::CONFIG_MAP;
+use configurator_sdk::kubernetes::{CONFIG_MAP, SECRET};
 use configurator_sdk::{
-    Cluster, DesiredEntry, DesiredSet, HandlerError, Output, Readiness, Request,
+    Cluster, DesiredEntry, DesiredSet, HandlerError, Operation, Output, Readiness, Request,
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -130,6 +130,52 @@ pub fn account(account: Account, cluster: &Cluster) -> Result<Output, HandlerErr
             .as_ref()
             .and_then(|source| source.pointer("/data/text")?.as_str());
         return configure(&account, cluster, text.unwrap_or_default());
+    }
+    Ok(Output::new())
+}
+
+fn has_user(cluster: &Cluster, user: &str) -> Result<bool, HandlerError> {
+    let url = format!("endpoint://api/users/{user}");
+    cluster.fetch(url)?.json()
+}
+
+fn draw() -> Result<String, HandlerError> {
+    let drawn = getrandom::u64().map_err(|error| HandlerError::fatal(error.to_string()))?;
+    Ok(format!("{drawn:016x}"))
+}
+
+fn register(cluster: &Cluster, user: &str, password: &str) -> Result<(), HandlerError> {
+    let post = Http::post(format!("endpoint://api/users/{user}"));
+    send(cluster, user, post.body(password))
+}
+
+fn secret(account: &Account, user: &str, password: &str) -> impl Into<Operation> {
+    let name = (&*account.metadata.namespace, user);
+    SECRET.apply(name, json!({"stringData": {"password": password}}))
+}
+
+/// Sends a password before it stores it.
+pub fn sign_up(account: Account, cluster: &Cluster) -> Result<Output, HandlerError> {
+    let user = &account.metadata.name;
+    let (is_known, password) = (has_user(cluster, user)?, draw()?);
+    if !is_known {
+        register(cluster, user, &password)?;
+    }
+    configure(&account, cluster, "1")?;
+    Ok(Output::new().request(Request::new("secret", secret(&account, user, &password))))
+}
+
+/// Stores the password of each of two users before it sends it.
+pub fn sign_up_both(account: Account, cluster: &Cluster) -> Result<Output, HandlerError> {
+    for user in [1, 2].map(|number| format!("{}-{number}", account.metadata.name)) {
+        if !has_user(cluster, &user)? {
+            let password = draw()?;
+            cluster.send(
+                &format!("{user}-secret"),
+                secret(&account, &user, &password),
+            )?;
+            register(cluster, &user, &password)?;
+        }
     }
     Ok(Output::new())
 }

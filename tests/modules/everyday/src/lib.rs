@@ -6,7 +6,9 @@ use configurator_sdk::{
     Accepts, Cluster, Handler, HandlerError, Input, Output, Trigger, reconciler,
 };
 
-use crate::account::{account, close, listing, login, look, make, retire, rewrite};
+use crate::account::{
+    account, close, listing, login, look, make, retire, rewrite, sign_up, sign_up_both,
+};
 use crate::app::{app, farewell};
 use crate::database::{database, drop_record};
 use crate::site::Site;
@@ -28,6 +30,8 @@ configurator_sdk::module! {
         reconciler!(close),
         reconciler!(retire),
         reconciler!(login),
+        reconciler!(sign_up),
+        reconciler!(sign_up_both),
         reconciler!(listing),
         reconciler!(rewrite),
         reconciler!(look),

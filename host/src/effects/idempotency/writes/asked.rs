@@ -18,6 +18,7 @@ use super::{
     Answer, KeyedPlan, LeavingWrite, Place, WriteRecord, members_of, seal, uses_up_answers,
 };
 use crate::effects::idempotency::ObjectEffects;
+use crate::effects::idempotency::draws::Unsaved;
 use crate::effects::idempotency::renewals::{Change, Fallback};
 use crate::records::seal::StateKey;
 
@@ -41,6 +42,8 @@ pub(super) struct AskedWrite<'a> {
     pub(super) kept: Option<&'a RequestResult>,
     /// True if a person has just asked to send it again.
     pub(super) is_requested: bool,
+    /// True if the request depends on a secure random number.
+    pub(super) has_draw: bool,
     pub(super) place: Place,
     pub(super) basis: String,
     pub(super) state_key: &'a StateKey,
@@ -363,6 +366,7 @@ impl AskedWrite<'_> {
             is_shared: members_of(self.step, self.run).len() > 1,
             is_change: false,
             renewal: None,
+            unsaved: self.has_draw.then_some(Unsaved::Sent),
         }
     }
 

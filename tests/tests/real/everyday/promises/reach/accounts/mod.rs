@@ -4,6 +4,7 @@
 //! gets a duplicate, unless it is declared to honor keys.
 
 mod cleanups;
+mod passwords;
 mod renewals;
 mod server;
 mod writes;
@@ -59,12 +60,12 @@ async fn play(seed: u64) -> Result<()> {
             Trouble::Large(dice.pick(&[1, 100_000, 2_000_000])),
             Trouble::Error,
             Trouble::Down,
-            Trouble::Status(dice.pick(&[302, 307, 401, 404, 409])),
+            Trouble::Status(dice.pick(&[301, 307, 401, 404, 409])),
             Trouble::Slow(40),
             Trouble::Slow(3),
             Trouble::LostResponse,
             Trouble::LostRequest,
-            Trouble::Gateway,
+            Trouble::Unclear(dice.pick(&[302, 408, 504])),
             Trouble::Overloaded,
         ];
         scene.expect(&[dice.pick(&troubles[..if is_definite { 6 } else { troubles.len() }])]);

@@ -27,8 +27,8 @@ pub enum Trouble {
     LostResponse,
     /// It leaves the host, and never arrives.
     LostRequest,
-    /// It takes effect, and a gateway responds with 504.
-    Gateway,
+    /// It takes effect, and the response has this status, which does not say so.
+    Unclear(u16),
     /// It takes effect, and the server responds with 503 and asks for a pause.
     Overloaded,
     /// The server responds with 500, which it replays if it honors keys.
@@ -54,6 +54,8 @@ pub struct State {
     pub lasting: Option<Trouble>,
     /// The number of creations of each user since its last deletion.
     pub users: BTreeMap<String, usize>,
+    /// The body of each user's latest creation.
+    pub bodies: BTreeMap<String, String>,
     pub settings: BTreeMap<String, String>,
     /// The setting that each user had at its last reload, and those of all reloads.
     pub live: BTreeMap<String, String>,
@@ -133,7 +135,10 @@ impl Server {
                     state.reloads.push(setting.clone());
                     state.live.insert(name, setting);
                 }
-                ("POST" | "GET", _) => *state.users.entry(name).or_default() += 1,
+                ("POST" | "GET", _) => {
+                    *state.users.entry(name.clone()).or_default() += 1;
+                    state.bodies.insert(name, body);
+                }
                 ("DELETE", _) => drop(state.users.remove(&name)),
                 _ if state.refuses_settings => return (400, String::new()),
                 _ => drop(state.settings.insert(name, body)),
@@ -176,7 +181,7 @@ impl Server {
         };
         match (reply.await, trouble) {
             (_, Some(Trouble::LostResponse)) => lost(),
-            (_, Some(Trouble::Gateway)) => Ok(response(504, "<html>", &[])),
+            (_, Some(Trouble::Unclear(status))) => Ok(response(status, "<html>", &[])),
             (_, Some(Trouble::Overloaded)) => Ok(response(503, "", &[("retry-after", "3")])),
             ((status, body), _) => Ok(response(status, &body, &[])),
         }

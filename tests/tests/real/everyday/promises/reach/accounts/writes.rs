@@ -1,8 +1,13 @@
 //! Each promise about writes and reads, in its smallest case.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use anyhow::{Result, ensure};
+use async_trait::async_trait;
+use configurator_core::layers::Write;
+use configurator_sinks::configstore::Fence;
+use configurator_tests::intercepted::{InterceptedStore, Interceptor};
 use kube::api::{Patch, PatchParams};
 use serde_json::{Value, json};
 
@@ -216,7 +221,7 @@ async fn an_unknown_creation_waits_for_a_person_if_the_server_ignores_keys() -> 
     for trouble in [
         Trouble::LostRequest,
         Trouble::LostResponse,
-        Trouble::Gateway,
+        Trouble::Unclear(504),
         Trouble::Slow(60),
     ] {
         let mut scene = start("Ignored").await?;
@@ -449,5 +454,49 @@ async fn a_hung_server_delays_no_object_of_another_server() -> Result<()> {
         scene.server.keys("GET users/hung").len() < 8,
         "concurrency still limits the load"
     );
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_creation_with_an_unclear_status_is_not_repeated() -> Result<()> {
+    for status in [302, 408] {
+        let scene = start("Ignored").await?;
+        scene.server.state().lasting = Some(Trouble::Unclear(status));
+        scene.site("ada", json!({"lookUp": "None"})).await?;
+        pass(120).await;
+        ensure!(scene.server.users("ada") == 1 && !scene.is_ready("ada").await?);
+    }
+    Ok(())
+}
+
+/// Never stores a tick.
+struct StuckTicks;
+
+#[async_trait]
+impl Interceptor for StuckTicks {
+    async fn before(&self, writes: &[Write], _: &[Fence]) {
+        if (writes.iter()).any(|it| matches!(it, Write::Put(key, _) if key.ends_with("/tick"))) {
+            std::future::pending::<()>().await;
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_host_that_dies_before_it_has_stored_a_tick_repeats_no_write() -> Result<()> {
+    let watch = json!({"schedule": {"cron": "10 * * * *"}, "events": [], "resyncPeriod": "0s"});
+    let mut scene = Scene::start(json!("Ignored"), json!({"watch": watch}), ONE).await?;
+    let store = scene.stage.servers.config.clone();
+    scene.stage.servers.config = Arc::new(InterceptedStore::new(store.clone(), StuckTicks));
+    scene.restart(false).await?;
+    scene.site("ada", json!({"lookUp": "None"})).await?;
+    pass(600).await;
+    ensure!(scene.server.users("ada") == 1);
+    scene.stage.servers.config = store;
+    scene.restart(true).await?;
+    pass(600).await;
+    ensure!(scene.server.users("ada") == 1 && scene.is_ready("ada").await?);
+    pass(3600).await;
+    ensure!(scene.server.users("ada") == 2);
+    ensure!(scene.events("OutcomeUnknown", "ada").await?.is_empty());
     Ok(())
 }

@@ -1,0 +1,72 @@
+//! A password that has gone to the server is the one in its Secret, or the Site is not ready.
+
+use anyhow::{Result, ensure};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use serde_json::json;
+
+use super::server::Trouble;
+use super::{SECRET, Scene};
+use crate::everyday::pass;
+
+async fn start(handler: &str, keys: &str) -> Result<Scene> {
+    let secrets = json!({"apiGroups": [""], "resources": ["secrets"], "names": ["ada*"], "namespaces": ["*"], "verbs": ["apply"]});
+    let changes = json!({"chain": {"phases": [{"name": "root", "handler": handler}]}, "capabilities": {"kubernetes": [secrets]}});
+    Scene::start(json!(keys), changes, &[""]).await
+}
+
+async fn agrees(scene: &Scene, user: &str) -> Result<bool> {
+    let stored = scene.stage.get(SECRET, user).await?;
+    let sent = BASE64_STANDARD.encode(&scene.server.state().bodies[user]);
+    Ok(stored["data"]["password"] == sent)
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_retry_that_has_lost_a_sent_password_waits_for_a_person() -> Result<()> {
+    for (keys, troubles) in [
+        ("Ignored", &[Trouble::Slow(0), Trouble::Error][..]),
+        ("Honored", &[Trouble::LostResponse]),
+    ] {
+        let mut scene = start("sign_up", keys).await?;
+        scene.expect(troubles);
+        scene.site("ada", json!({})).await?;
+        for _ in 0..2 {
+            pass(120).await;
+            let condition = scene.condition("ada").await?;
+            ensure!(condition.contains("a random value"), "{condition}");
+            ensure!(scene.stage.get(SECRET, "ada").await?.is_null());
+            scene.restart(true).await?;
+        }
+        pass(10).await;
+        scene.server.state().users.clear();
+        scene.retry().await?;
+        pass(60).await;
+        ensure!(scene.is_ready("ada").await? && agrees(&scene, "ada").await?);
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_person_accepts_a_password_that_the_server_lacks() -> Result<()> {
+    let mut scene = start("sign_up", "Ignored").await?;
+    scene.expect(&[Trouble::Slow(0), Trouble::Error]);
+    scene.site("ada", json!({})).await?;
+    pass(120).await;
+    ensure!(!scene.is_ready("ada").await?);
+    scene.retry().await?;
+    pass(60).await;
+    scene.restart(true).await?;
+    pass(60).await;
+    ensure!(scene.is_ready("ada").await?);
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_retry_that_stores_each_password_first_needs_no_person() -> Result<()> {
+    let scene = start("sign_up_both", "Ignored").await?;
+    scene.expect(&[Trouble::Slow(0), Trouble::Error]);
+    scene.site("ada", json!({})).await?;
+    pass(120).await;
+    ensure!(scene.is_ready("ada").await?);
+    ensure!(agrees(&scene, "ada-1").await? && agrees(&scene, "ada-2").await?);
+    Ok(())
+}
