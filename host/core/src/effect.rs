@@ -247,10 +247,14 @@ pub fn decide(
     match last.outcome {
         open if open.is_open() && repetition == Repetition::Never && !is_released => Decision::Hold,
         _ if stored.has_moved => next,
+        // The server has the answer to this key.
+        Outcome::Succeeded if is_same && repetition == Repetition::Keyed => {
+            Decision::Send(last.generation)
+        }
         Outcome::Succeeded if stored.has_answer && (is_same || has_same_basis) => Decision::Keep,
         Outcome::Succeeded
             if stored.has_lost_answer
-                && repetition == Repetition::Never
+                && matches!(repetition, Repetition::Never | Repetition::Keyed)
                 && (is_same || has_same_basis) =>
         {
             Decision::Hold
@@ -370,7 +374,7 @@ mod tests {
                 };
                 let stored = Stored {
                     has_request: outcome.is_open(),
-                    has_answer: outcome == Outcome::Succeeded && repetition == Repetition::Never,
+                    has_answer: outcome == Outcome::Succeeded,
                     ..Stored::default()
                 };
                 // The same request, one with another time in it, and one that follows a change.
@@ -399,7 +403,7 @@ mod tests {
             refused, Never: [Send(0), Send(1), Send(1)]
             refused, retried, Keyed: [Send(1), Send(1), Send(1)]
             refused, retried, Never: [Send(1), Send(1), Send(1)]
-            succeeded, retried, Keyed: [Send(0), Send(1), Send(1)]
+            succeeded, retried, Keyed: [Send(0), Keep, Send(1)]
             succeeded, retried, Never: [Keep, Keep, Send(1)]
         "#]]
         .assert_eq(&table);

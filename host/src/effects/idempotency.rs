@@ -8,6 +8,7 @@
 //! effects/{uid of the configurator}/{uid of the object}/{scope}/cause      {"object", "trigger", "scheduledAt", "cause"}
 //! effects/{uid of the configurator}/{uid of the object}/{scope}/{entry}    a sealed (encrypted) request that has no response yet
 //! effects/{uid of the configurator}/{uid of the object}/{scope}/{name}.last  the last write of a name, which 0.3.0 ignores
+//! effects/{uid of the configurator}/{uid of the object}/{scope}/{name}.draw  a write whose random value is not stored yet
 //! effects/{uid of the configurator}/{uid of the object}/{scope}/random     the key of an unfinished run's fresh numbers
 //! ```
 
@@ -38,7 +39,7 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
-use self::draws::Draws;
+use self::draws::{Draws, Mark};
 use self::run_keys::{ChosenKey, StoredKey};
 use self::writes::WriteRecord;
 pub(crate) use self::writes::{KeyedPlan, uses_up_answers};
@@ -181,7 +182,8 @@ impl Effects {
         Ok(entries.iter().any(|(key, text)| {
             WriteRecord::at(key, text).is_some_and(|record| {
                 (record.is_shared || is_own(key)) && record.name.is_none_or(|it| it == name)
-            })
+            }) || is_own(key)
+                && Mark::at(key, text).is_some_and(|it| writes::name_digest(&it.request) == name)
         }))
     }
 
@@ -368,6 +370,7 @@ impl Effects {
         let text = serde_json::to_string(&record).map_err(|error| store_fault(&error))?;
         let must_stay = |key: &String, text: &String| {
             record_at(key, text).is_some_and(|record| record.must_stay())
+                || Mark::at(key, text).is_some()
         };
         // The store may apply only some of the writes, so none may remove a record that must stay.
         let mut writes = match entries.iter().any(|(key, text)| must_stay(key, text)) {
@@ -380,7 +383,10 @@ impl Effects {
         };
         writes.push(Write::Put(cause_key, text));
         // This run still warns about the other unknown outcomes.
-        entries.retain(|key, text| record_at(key, text).is_some_and(|record| record.is_open()));
+        entries.retain(|key, text| {
+            record_at(key, text).is_some_and(|record| record.is_open())
+                || Mark::at(key, text).is_some()
+        });
         let effects = ObjectEffects {
             prefix,
             cause,
@@ -411,13 +417,20 @@ impl Effects {
     /// Applies the writes, and the unwritten entries of the run's objects in the same call. The fences cover no other object.
     async fn write(
         &self,
-        mut writes: Vec<Write>,
+        writes: Vec<Write>,
         known: &RunEffects,
         fences: &[Fence],
     ) -> Result<(), Fault> {
-        let unwritten = known
-            .objects
-            .keys()
+        self.write_for(known.objects.keys(), writes, fences).await
+    }
+
+    async fn write_for(
+        &self,
+        uids: impl Iterator<Item = &String>,
+        mut writes: Vec<Write>,
+        fences: &[Fence],
+    ) -> Result<(), Fault> {
+        let unwritten = uids
             .filter_map(|uid| Some((uid, self.recall(uid, |memory| memory.unwritten.clone())?)));
         let unwritten = Vec::from_iter(unwritten);
         let is_replaced = |key: &String| {

@@ -294,9 +294,9 @@ async fn kill_at_each_write(is_after_write: bool) -> Result<usize> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_crash_at_any_write_repeats_no_effect() -> Result<()> {
-    // One write stores the revision, one the cause and the request, and one removes the request.
-    assert_eq!(kill_at_each_write(false).await?, 4);
-    assert_eq!(kill_at_each_write(true).await?, 4);
+    // One write stores the revision, one the cause and the request, one replaces the request with its answer, and one removes that.
+    assert_eq!(kill_at_each_write(false).await?, 5);
+    assert_eq!(kill_at_each_write(true).await?, 5);
     Ok(())
 }
 

@@ -100,6 +100,7 @@ fn no_new_file_decodes_with_loss() {
         host/sinks/src/warnings.rs
         host/src/effects/endpoints/echo.rs
         host/src/effects/endpoints/sigv4.rs
+        host/src/effects/idempotency/draws.rs
         host/src/recording/placeholder.rs
         host/src/recording/scenario.rs
         host/src/telemetry/redaction/commands.rs

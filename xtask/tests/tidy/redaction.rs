@@ -79,6 +79,7 @@ fn logs_and_spans_of_runs_show_only_the_listed_values_without_a_redactor() {
     }
     expect![[r#"
         effects/executor.rs: fault.kind.name() sink=sink.name()
+        effects/idempotency/draws.rs: %fault
         effects/idempotency/run_keys.rs: %fault
         effects/idempotency/writes.rs: %fault
         effects/open_call.rs: cost.log_dropped outcome parent:span

@@ -1,48 +1,94 @@
 //! Notices that a server has a password which its run is about to lose.
 //!
 //! A handler may look for a user, draw a password, send it, and store it. If its attempt ends before the last of these, the retry finds the
-//! user, skips the write, and draws another password. So the record of a write that has a drawn value says so until that value is stored.
+//! user, skips the write, and draws another password. So a write that has a drawn value leaves a mark until that value is stored.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use configurator_core::effect::only_reads;
+use configurator_core::digest::digest_of;
+use configurator_core::effect::{Findings, is_lost, is_repeatable, only_reads};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::handler::HandlerOutput;
+use configurator_core::layers::Write;
+use configurator_core::plan::{Plan, PlannedAction, PlannedStep};
 use configurator_core::request::Operation;
 use configurator_core::result::RequestResult;
 use configurator_core::rounds::is_suspension;
-use configurator_core::run::Run;
+use configurator_core::run::{Run, RunMember};
 use configurator_core::time::Timestamp;
 use configurator_core::trigger::Trigger;
 use configurator_sinks::configstore::Fence;
 use serde::{Deserialize, Serialize};
 
-use super::writes::{WriteRecord, record_name};
+use super::writes::members_of;
 use super::{Effects, RunEffects};
+use crate::records::seal::StateKey;
 use crate::telemetry::redaction::{MIN_LENGTH, differences, secret_values};
 
-/// The state of a drawn value that a write has taken to its server, and that nothing else may have.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+/// The end of the store key of a [`Mark`].
+pub(super) const MARK: &str = ".draw";
+
+/// Says that a write may have taken a drawn value to its server, and that nothing else may have that value.
+#[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) enum Unsaved {
-    Sent,
-    /// A retry has lost it, and the host has asked a person at this time.
-    Lost(Timestamp),
+pub(super) struct Mark {
+    /// The name of the write.
+    pub(super) request: String,
+    /// A MAC over its URL and its body.
+    content: String,
+    /// The requests that had stored other drawn values before it.
+    follows: BTreeSet<String>,
+    /// The time at which a retry lost the value, and the host asked a person.
+    lost_at: Option<Timestamp>,
+}
+
+impl Mark {
+    /// Reads an entry of the store. Returns `None` for any other kind of entry.
+    pub(super) fn at(key: &str, text: &str) -> Option<Self> {
+        key.ends_with(MARK)
+            .then(|| serde_json::from_str(text).ok())?
+    }
+
+    fn text(&self) -> Option<String> {
+        serde_json::to_string(self).ok()
+    }
 }
 
 /// Where the drawn values of one attempt go.
 #[derive(Default)]
 pub(crate) struct Draws {
-    /// The HTTP writes that have one, by the names of their records.
+    /// The HTTP writes that have one, by the names of their marks.
     sent: BTreeMap<String, SentDraw>,
     stored: Vec<StoredDraw>,
 }
 
+#[derive(Default)]
 struct SentDraw {
+    request: String,
     /// The URL and the body.
     text: String,
+    is_repeatable: bool,
     /// True once the handler has returned all that it stores.
     is_decided: bool,
+    /// The mark that it needs, and what an earlier attempt has left in its place.
+    mark: Option<(Mark, Earlier)>,
+    /// Whether the server has taken it, if that is known.
+    is_taken: Option<bool>,
+}
+
+/// The unsaved value that an earlier attempt has sent under the same name.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Earlier {
+    None,
+    Same,
+    Other,
+}
+
+impl SentDraw {
+    /// Returns whether the server has refused it, and so keeps this earlier value.
+    fn leaves(&self, earlier: Earlier) -> bool {
+        self.is_taken == Some(false) && self.mark.as_ref().is_some_and(|it| it.1 == earlier)
+    }
 }
 
 /// A value for a Secret or the secret store.
@@ -60,27 +106,39 @@ impl StoredDraw {
     }
 }
 
-/// Returns the name of each HTTP write, with its URL and its body.
-fn http_writes(output: &HandlerOutput) -> BTreeMap<&str, String> {
+/// Returns the HTTP writes by their names.
+fn http_writes(output: &HandlerOutput) -> BTreeMap<&str, SentDraw> {
     let requests = output.requests.resource_requests.iter();
     let writes = requests.filter_map(|request| match &request.operation {
         Operation::Http(http) if !only_reads(&request.operation) => {
             let body = String::from_utf8_lossy(http.body.as_deref().unwrap_or_default());
-            Some((&*request.name, format!("{} {body}", http.url)))
+            let write = SentDraw {
+                request: request.name.clone(),
+                text: format!("{} {body}", http.url),
+                is_repeatable: is_repeatable(&request.operation),
+                ..SentDraw::default()
+            };
+            Some((&*request.name, write))
         }
         _ => None,
     });
     writes.collect()
 }
 
+fn mark_name(phase: &str, name: &str) -> String {
+    format!("{}{MARK}", digest_of([phase, name].map(str::as_bytes)))
+}
+
 impl Draws {
     /// Compares the output of a call with the `other` one that it has with other numbers.
     pub(crate) fn note_output(&mut self, phase: &str, live: &HandlerOutput, other: &HandlerOutput) {
         let other_writes = http_writes(other);
-        for (name, text) in http_writes(live) {
-            if other_writes.get(name) != Some(&text) {
-                let is_decided = false;
-                (self.sent).insert(record_name(phase, name), SentDraw { text, is_decided });
+        for (name, write) in http_writes(live) {
+            if other_writes
+                .get(name)
+                .is_none_or(|it| it.text != write.text)
+            {
+                self.sent.insert(mark_name(phase, name), write);
             }
         }
         let others = Vec::from_iter(secret_values(other).into_iter().map(|(_, value)| value));
@@ -103,10 +161,28 @@ impl Draws {
     }
 
     /// Takes the results of the requests in the latest output.
-    pub(crate) fn note_results(&mut self, results: &[RequestResult]) {
+    pub(crate) fn note_results(
+        &mut self,
+        phase: &str,
+        results: &[RequestResult],
+        findings: &Findings,
+    ) {
         for stored in &mut self.stored {
             stored.is_saved |= (results.iter())
                 .any(|it| it.error.is_none() && Some(&it.request_name) == stored.request.as_ref());
+        }
+        for result in results {
+            let name = &result.request_name;
+            if self.has_sent()
+                && let Some(write) = self.sent.get_mut(&mark_name(phase, name))
+            {
+                let is_unsure = match &result.http_response {
+                    Some(response) => response.status >= 500 || is_lost(Ok(Some(response)), None),
+                    // The host does not keep track of whether a repeatable write has left.
+                    None => write.is_repeatable || findings.lost.contains(name),
+                };
+                write.is_taken = (!is_unsure).then_some(result.error.is_none());
+            }
         }
     }
 
@@ -121,25 +197,78 @@ impl Draws {
         !self.sent.is_empty()
     }
 
-    pub(super) fn is_in_write(&self, record: &str) -> bool {
-        self.sent.contains_key(record)
+    /// Returns the steps of a plan that send a drawn value before it is stored, each with the name of its mark.
+    pub(super) fn unsaved_in<'p>(
+        &self,
+        plan: &'p Plan,
+        phase: &str,
+    ) -> Vec<(&'p PlannedStep, String)> {
+        let steps = (plan.steps.iter())
+            .filter(|step| self.has_sent() && matches!(step.action, PlannedAction::Send(_)));
+        let named = steps.map(|step| (step, mark_name(phase, &step.request.name)));
+        let is_unsaved = |write: &SentDraw| !self.is_saved(write);
+        Vec::from_iter(named.filter(|(_, name)| self.sent.get(name).is_some_and(is_unsaved)))
+    }
+
+    fn is_saved(&self, write: &SentDraw) -> bool {
+        (self.stored.iter()).any(|it| it.is_saved && it.is_in(write))
+    }
+
+    /// Returns whether the drawn values of a write are stored, or need not be, like the id of a request.
+    fn is_safe(&self, write: &SentDraw) -> bool {
+        self.is_saved(write) || write.is_decided && !self.stored.iter().any(|it| it.is_in(write))
+    }
+
+    /// Returns the drawn values that the attempt is about to store, and that no server has from it. Entries count only `at_the_end`.
+    fn unsent(&self, at_the_end: bool) -> impl Iterator<Item = &StoredDraw> {
+        let writes = (self.sent.values()).filter(|write| !write.leaves(Earlier::Other));
+        self.stored.iter().filter(move |stored| {
+            !stored.is_saved
+                && (at_the_end || stored.request.is_some())
+                && !writes.clone().any(|write| stored.is_in(write))
+        })
     }
 
     /// Returns whether the attempt stores a drawn value that it sends to no server.
-    pub(crate) fn stores_unsent(&self) -> bool {
-        (self.stored.iter()).any(|stored| !self.sent.values().any(|write| stored.is_in(write)))
+    pub(crate) fn stores_unsent(&self, at_the_end: bool) -> bool {
+        self.unsent(at_the_end).next().is_some()
     }
 
-    /// Returns the records of the writes whose drawn values are stored, or need not be, like the id of a request.
-    fn safe_writes(&self) -> impl Iterator<Item = &String> {
-        self.sent.iter().filter_map(|(record, write)| {
-            let mut copies = self.stored.iter().filter(|it| it.is_in(write)).peekable();
-            let is_safe = match copies.peek() {
-                Some(_) => copies.any(|copy| copy.is_saved),
-                None => write.is_decided,
-            };
-            is_safe.then_some(record)
-        })
+    /// Returns whether the attempt would store another value in the place of the marked one.
+    fn loses(&self, name: &str, mark: &Mark, at_the_end: bool) -> bool {
+        let is_unrelated =
+            |it: &StoredDraw| (it.request.as_ref()).is_some_and(|it| mark.follows.contains(it));
+        (self.sent.get(name)).is_none_or(|write| write.leaves(Earlier::Other))
+            && !self.unsent(at_the_end).all(is_unrelated)
+    }
+}
+
+impl RunEffects {
+    /// Marks a step that [sends an unsaved value](Draws::unsaved_in). Returns what the store must have before it leaves.
+    pub(super) fn mark_draw(
+        &mut self,
+        (step, name): &(&PlannedStep, String),
+        run: &Run,
+        state_key: &StateKey,
+    ) -> Option<Write> {
+        let object = self.objects.get_mut(&members_of(step, run).first()?.uid)?;
+        let write = self.draws.sent.get_mut(name)?;
+        let saved = self.draws.stored.iter().filter(|it| it.is_saved);
+        let mark = Mark {
+            request: write.request.clone(),
+            content: state_key.seal(&[b"draw", write.text.as_bytes()]),
+            follows: saved.filter_map(|it| it.request.clone()).collect(),
+            lost_at: None,
+        };
+        let key = format!("{}{name}", object.prefix);
+        let earlier = match object.entries.get(&key).and_then(|it| Mark::at(&key, it)) {
+            None => Earlier::None,
+            Some(earlier) if earlier.content == mark.content => Earlier::Same,
+            Some(_) => Earlier::Other,
+        };
+        let text = mark.text();
+        write.mark = Some((mark, earlier));
+        (earlier == Earlier::None).then(|| object.set(&key, text))?
     }
 }
 
@@ -147,57 +276,55 @@ impl Effects {
     /// Checks an attempt that [stores a drawn value without sending it](Draws::stores_unsent).
     ///
     /// # Errors
-    /// Fails if the attempt has skipped a write whose drawn value is unsaved, until a person retries. Also fails if the store does.
+    /// Fails if the attempt has skipped a write whose drawn value is unsaved, until a person accepts that for this object. Also fails if
+    /// the store does.
     pub(crate) async fn check_draws(
         &self,
         run: &Run,
-        known: &mut RunEffects,
+        at_the_end: bool,
+        known: &RunEffects,
         fences: &[Fence],
     ) -> Result<(), Fault> {
-        let mut is_lost = false;
+        let mut lost = None;
         for member in run.members() {
-            let scope = Trigger::of(run, member, &[]).scope;
-            let prefix = format!("{}{}/{scope}/", self.prefix, member.uid);
-            for (key, text) in self.scan(&member.uid, &prefix).await? {
-                let is_repeated =
-                    (key.strip_prefix(&prefix)).is_some_and(|name| known.draws.is_in_write(name));
-                let Some(mut record) = WriteRecord::at(&key, &text).filter(|_| !is_repeated) else {
+            let (uid, scope) = (&member.uid, Trigger::of(run, member, &[]).scope);
+            let prefix = format!("{}{uid}/{scope}/", self.prefix);
+            for (key, text) in self.scan(uid, &prefix).await? {
+                let name = key.strip_prefix(&prefix).unwrap_or_default();
+                let mark = Mark::at(&key, &text);
+                let Some(mut mark) = mark.filter(|it| known.draws.loses(name, it, at_the_end))
+                else {
                     continue;
                 };
-                match record.unsaved {
-                    Some(Unsaved::Sent) => {
-                        (record.unsaved, is_lost) = (Some(Unsaved::Lost(self.clock.now())), true);
-                        self.remember(&member.uid, |it| it.unwritten.insert(key, record.text()));
-                    }
-                    Some(Unsaved::Lost(since)) => {
-                        is_lost |= self.retried_at(&member.uid) < Some(since);
-                    }
-                    None => {}
+                let since = *mark.lost_at.get_or_insert(self.clock.now());
+                let resumed_at = self.recall(uid, |memory| memory.resumed_at).flatten();
+                let is_accepted = self.take_resend(uid, &mark.request) || resumed_at > Some(since);
+                let text = mark.text().filter(|_| !is_accepted);
+                self.remember(uid, |memory| memory.unwritten.insert(key, text));
+                if !is_accepted {
+                    lost = Some(lost_fault(member, &mark.request));
                 }
             }
         }
-        if !is_lost {
-            return Ok(());
-        }
-        for member in run.members() {
-            known.objects.entry(member.uid.clone()).or_default();
-        }
-        self.write(Vec::new(), known, fences).await?;
-        let message = "an earlier attempt has sent a random value to a server, and ended before it had stored it. This attempt skips that request, and would store another value. Delete what the request has created, then run `configurator retry`. To prevent this, store a password before you send it";
-        Err(Fault::new(FaultKind::OutcomeUnknown, message))
+        let uids = Vec::from_iter(run.members().iter().map(|it| &it.uid));
+        self.write_for(uids.into_iter(), Vec::new(), fences).await?;
+        lost.map_or(Ok(()), Err)
     }
 
-    /// Ends the mark of each write whose drawn value is safe. If the store fails, the object's next write takes that along.
+    /// Brings the marks of an attempt's writes up to date. If the store fails, the object's next write takes that along.
     pub(crate) async fn end_draws(&self, known: &mut RunEffects, fences: &[Fence]) {
         let mut changes = Vec::new();
-        for name in known.draws.safe_writes() {
+        for (name, write) in &known.draws.sent {
+            let text = match &write.mark {
+                _ if write.leaves(Earlier::Other) => continue,
+                _ if write.leaves(Earlier::None) || known.draws.is_safe(write) => None,
+                Some((mark, _)) if write.is_taken == Some(true) => mark.text(),
+                _ => continue,
+            };
             for (uid, object) in &known.objects {
                 let key = format!("{}{name}", object.prefix);
-                let record =
-                    (object.entries.get(&key)).and_then(|text| WriteRecord::at(&key, text));
-                if let Some(mut record) = record {
-                    record.unsaved = None;
-                    changes.push((uid.clone(), key, record.text()));
+                if object.entries.contains_key(&key) {
+                    changes.push((uid.clone(), key, text.clone()));
                 }
             }
         }
@@ -208,4 +335,12 @@ impl Effects {
             tracing::warn!(target: "configurator_host::idempotency", %fault, "the host could not note that a random value is stored; after a restart, the object may wait for a person");
         }
     }
+}
+
+fn lost_fault(member: &RunMember, request: &str) -> Fault {
+    let (object, request) = (&member.key, request.trim_start_matches("send#"));
+    let message = format!(
+        "an earlier attempt has sent a random value with {request:?}, and ended before it had stored it. This attempt would store another value, which the server lacks. Delete what the request has created, then run `configurator retry`. If the server does not need the value, add `--resend {request} --object {object}`. To prevent this, store a password before you send it"
+    );
+    Fault::new(FaultKind::OutcomeUnknown, message)
 }

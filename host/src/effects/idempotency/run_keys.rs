@@ -13,6 +13,8 @@ use configurator_sinks::cipher::Cipher;
 use configurator_sinks::configstore::Fence;
 use futures::future::try_join_all;
 
+use super::draws::MARK;
+use super::writes::LAST;
 use super::{
     CAUSE, CONCURRENT_READS, CauseRecord, Effects, ObjectMemory, RunEffects, cipher_of, store_fault,
 };
@@ -129,8 +131,8 @@ impl Effects {
                 let sealed = cipher
                     .seal(&purpose, &chosen.used.0)
                     .map_err(|error| store_fault(&error))?;
-                let discarded =
-                    (object.entries).extract_if(.., |key, _| !key.ends_with(super::writes::LAST));
+                let discarded = (object.entries)
+                    .extract_if(.., |key, _| !key.ends_with(LAST) && !key.ends_with(MARK));
                 let discarded = Vec::from_iter(discarded.map(|(key, _)| (key, None)));
                 self.remember(uid, |memory| memory.unwritten.extend(discarded));
                 object.entries.insert(key.clone(), sealed.clone());

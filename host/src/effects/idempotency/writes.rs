@@ -22,7 +22,7 @@ use configurator_sinks::configstore::Fence;
 use serde::{Deserialize, Serialize};
 
 use self::asked::AskedWrite;
-use super::draws::Unsaved;
+use super::draws::Mark;
 use super::renewals::{Change, Renewals};
 use super::{Effects, RunEffects, cipher_of, prefix_of, store_fault};
 use crate::effects::executor::IdempotencyKeys;
@@ -46,7 +46,7 @@ pub(super) struct WriteRecord {
     /// True if a run has succeeded without this write's response, and an Event has said so.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_reported: bool,
-    /// The sealed [`Answer`] of a guarded write, until its run succeeds. Empty if it is too large.
+    /// The sealed [`Answer`] of a write that must not take effect twice, until its run succeeds. Empty if it is too large.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     answer: Option<String>,
     /// A MAC over the endpoint. Earlier releases store none.
@@ -69,8 +69,6 @@ pub(super) struct WriteRecord {
     is_change: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) renewal: Option<Renewal>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) unsaved: Option<Unsaved>,
 }
 
 /// A response, and whether the host may have redacted it.
@@ -164,6 +162,8 @@ struct LeavingWrite {
     /// The stored request and the record before this attempt.
     before: [Option<String>; 2],
     change: Option<Change>,
+    /// True if the write would take effect again under another key.
+    keeps_answer: bool,
     /// The uids of the other objects of a batch, and the keys of their copies of the record.
     copies: Vec<(String, String)>,
 }
@@ -191,7 +191,8 @@ impl Effects {
     ) -> Result<KeyedPlan, Fault> {
         let mut keyed = KeyedPlan::default();
         let requests = writes_of(plan, run);
-        if requests.is_empty() {
+        let unsaved = known.draws.unsaved_in(plan, run.phase());
+        if requests.is_empty() && unsaved.is_empty() {
             return Ok(keyed);
         }
         self.has_records.store(true, Ordering::Relaxed);
@@ -199,11 +200,15 @@ impl Effects {
         let cipher = &cipher_of(state_key);
         // The first object has the records of the writes for a whole batch.
         let members = (requests.iter()).flat_map(|write| members_of(&write.step, run));
-        let members = members.chain(run.members().first());
+        let members = members.chain(unsaved.iter().flat_map(|(step, _)| members_of(step, run)));
+        let members = Vec::from_iter(members.chain(run.members().first())).into_iter();
         let module = module.digest().hex();
         let mut writes =
             (self.load_missing(run, members, module.as_bytes(), known, fences)).await?;
         writes.extend(self.store_run_key(run, cipher, known)?);
+        for write in &unsaved {
+            writes.extend(known.mark_draw(write, run, state_key));
+        }
         let numbers = known.run_key.map(|key| key.used.0).unwrap_or_default();
         for write in &requests {
             let (index, step) = (write.index, &*write.step);
@@ -236,7 +241,6 @@ impl Effects {
                 request: write.request,
                 repetition: write.repetition,
                 kept: write.kept,
-                has_draw: known.draws.is_in_write(&name),
                 is_requested: members
                     .iter()
                     .any(|member| self.take_resend(&member.uid, &step.request.name)),
@@ -353,9 +357,8 @@ impl Effects {
                         }
                         Some(_) if result.error.is_some() => {
                             record.last.outcome = Outcome::Refused(self.clock.now());
-                            record.unsaved = None;
                         }
-                        Some(response) if record.is_guarded => {
+                        Some(response) if write.keeps_answer => {
                             let answer = (response, findings.is_redacted);
                             let sealed = seal(cipher, &write.place.purpose, &answer);
                             record.answer = Some(sealed.ok().flatten().unwrap_or_default());
@@ -449,11 +452,13 @@ impl Effects {
                     continue;
                 };
                 for (key, text) in entries {
+                    if !needs_answers && Mark::at(&key, &text).is_some() {
+                        self.remember(&member.uid, |it| it.unwritten.insert(key.clone(), None));
+                    }
                     let Some(mut record) = WriteRecord::at(&key, &text) else {
                         continue;
                     };
                     record.answer.take_if(|_| drops_answers);
-                    record.unsaved.take_if(|_| !needs_answers);
                     if record.last.outcome == Outcome::Unknown
                         && !std::mem::replace(&mut record.is_reported, true)
                     {

@@ -65,17 +65,17 @@ impl Driver {
         self.learn(vec![Source::Drawn { live, public }]).await;
     }
 
-    /// Refuses the last output of an attempt that would store another password than an earlier attempt has sent.
+    /// Refuses an output that would store another password than an earlier attempt has sent.
     pub(super) async fn check_draws(&mut self, output: &HandlerOutput) -> Result<(), Fault> {
         let is_last = !is_suspension(output) && !self.run.has_phases_left();
-        if !is_last || !self.effects.draws.stores_unsent() {
+        if !self.effects.draws.stores_unsent(is_last) {
             return Ok(());
         }
         let (effects, fences) = (
             &self.context.effects,
             Permit::fences_of(self.permit.as_deref()),
         );
-        Box::pin(effects.check_draws(&self.run, &mut self.effects, fences)).await
+        Box::pin(effects.check_draws(&self.run, is_last, &self.effects, fences)).await
     }
 
     /// Notes which of the drawn values that this attempt has sent are stored.

@@ -79,8 +79,8 @@ impl Driver {
         if let Err(failure) = permission {
             return Step::Finish(self.run.restart(failure));
         }
+        (self.effects.draws).note_results(self.run.phase(), &executed.results, &findings);
         self.run.note(findings);
-        self.effects.draws.note_results(&executed.results);
         let requests = plan.steps.iter().map(|step| &step.request);
         self.learn(Source::of_exchange(requests, &executed.results))
             .await;

@@ -34,6 +34,20 @@ struct Spec {
     /// True if the handler reads the setting, and writes it only if it differs.
     skips_equal: bool,
     reload: Option<Reload>,
+    sign_up: SignUp,
+}
+
+/// The way to send a password and to store it.
+#[derive(Default, Deserialize, PartialEq)]
+enum SignUp {
+    #[default]
+    Plain,
+    /// The write is marked as repeatable.
+    Repeatable,
+    /// The handler waits for the Secret.
+    Awaited,
+    /// The handler does not look, and takes 409 for a user that exists.
+    Conflict,
 }
 
 /// The way to send the setting, the request that makes the server use it, and a further write.
@@ -158,10 +172,18 @@ fn secret(account: &Account, user: &str, password: &str) -> impl Into<Operation>
 pub fn sign_up(account: Account, cluster: &Cluster) -> Result<Output, HandlerError> {
     let user = &account.metadata.name;
     let (is_known, password) = (has_user(cluster, user)?, draw()?);
-    if !is_known {
-        register(cluster, user, &password)?;
+    let post = Http::post(format!("endpoint://api/users/{user}")).body(&*password);
+    match account.spec.sign_up {
+        SignUp::Conflict => drop(cluster.send_request(Request::new(user, post).catch_error())?),
+        _ if is_known => {}
+        SignUp::Repeatable => send(cluster, user, post.repeatable())?,
+        SignUp::Plain | SignUp::Awaited => send(cluster, user, post)?,
     }
     configure(&account, cluster, "1")?;
+    if account.spec.sign_up == SignUp::Awaited {
+        cluster.send("secret", secret(&account, user, &password))?;
+        return Ok(Output::new());
+    }
     Ok(Output::new().request(Request::new("secret", secret(&account, user, &password))))
 }
 

@@ -18,7 +18,6 @@ use super::{
     Answer, KeyedPlan, LeavingWrite, Place, WriteRecord, members_of, seal, uses_up_answers,
 };
 use crate::effects::idempotency::ObjectEffects;
-use crate::effects::idempotency::draws::Unsaved;
 use crate::effects::idempotency::renewals::{Change, Fallback};
 use crate::records::seal::StateKey;
 
@@ -42,8 +41,6 @@ pub(super) struct AskedWrite<'a> {
     pub(super) kept: Option<&'a RequestResult>,
     /// True if a person has just asked to send it again.
     pub(super) is_requested: bool,
-    /// True if the request depends on a secure random number.
-    pub(super) has_draw: bool,
     pub(super) place: Place,
     pub(super) basis: String,
     pub(super) state_key: &'a StateKey,
@@ -192,7 +189,10 @@ impl AskedWrite<'_> {
         writes.extend(object.set(&self.place.record, record.text()));
         let replaced =
             replaced.map(|stored| self.run.with_operation(step, Operation::Http(stored)));
+        let is_keyed = self.repetition == Repetition::Keyed && !self.is_left_to_handler();
         keyed.leaving.push(LeavingWrite {
+            keeps_answer: record.is_guarded
+                || is_keyed && !renewal::is_idempotent(&self.request.method),
             name: name.clone(),
             uid: uid.to_owned(),
             place: self.place,
@@ -366,7 +366,6 @@ impl AskedWrite<'_> {
             is_shared: members_of(self.step, self.run).len() > 1,
             is_change: false,
             renewal: None,
-            unsaved: self.has_draw.then_some(Unsaved::Sent),
         }
     }
 

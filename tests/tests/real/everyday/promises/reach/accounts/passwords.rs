@@ -22,17 +22,21 @@ async fn agrees(scene: &Scene, user: &str) -> Result<bool> {
 
 #[tokio::test(start_paused = true)]
 async fn a_retry_that_has_lost_a_sent_password_waits_for_a_person() -> Result<()> {
-    for (keys, troubles) in [
-        ("Ignored", &[Trouble::Slow(0), Trouble::Error][..]),
-        ("Honored", &[Trouble::LostResponse]),
+    for (keys, way, troubles) in [
+        ("Ignored", "Plain", &[Trouble::Slow(0), Trouble::Error][..]),
+        ("Ignored", "Awaited", &[Trouble::Slow(0), Trouble::Error]),
+        ("Ignored", "Repeatable", &[Trouble::LostResponse]),
+        ("Honored", "Plain", &[Trouble::LostResponse]),
     ] {
         let mut scene = start("sign_up", keys).await?;
         scene.expect(troubles);
-        scene.site("ada", json!({})).await?;
-        for _ in 0..2 {
+        for edit in 0..3 {
+            (scene.site("ada", json!({"signUp": way, "hasTime": edit > 1}))).await?;
             pass(120).await;
+            scene.retry().await?;
+            pass(10).await;
             let condition = scene.condition("ada").await?;
-            ensure!(condition.contains("a random value"), "{condition}");
+            ensure!(condition.contains("a random value"), "{way}: {condition}");
             ensure!(scene.stage.get(SECRET, "ada").await?.is_null());
             scene.restart(true).await?;
         }
@@ -51,8 +55,9 @@ async fn a_person_accepts_a_password_that_the_server_lacks() -> Result<()> {
     scene.expect(&[Trouble::Slow(0), Trouble::Error]);
     scene.site("ada", json!({})).await?;
     pass(120).await;
-    ensure!(!scene.is_ready("ada").await?);
-    scene.retry().await?;
+    let condition = scene.condition("ada").await?;
+    ensure!(condition.contains("--resend ada --object"), "{condition}");
+    scene.resend("ada", "ada").await?;
     pass(60).await;
     scene.restart(true).await?;
     pass(60).await;
@@ -68,5 +73,21 @@ async fn a_retry_that_stores_each_password_first_needs_no_person() -> Result<()>
     pass(120).await;
     ensure!(scene.is_ready("ada").await?);
     ensure!(agrees(&scene, "ada-1").await? && agrees(&scene, "ada-2").await?);
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_conflict_after_an_edit_does_not_replace_the_password() -> Result<()> {
+    let scene = start("sign_up", "Ignored").await?;
+    scene.server.state().refuses_settings = true;
+    scene.site("ada", json!({"signUp": "Conflict"})).await?;
+    pass(60).await;
+    scene.server.state().refuses_settings = false;
+    scene.expect(&[Trouble::Status(409)]);
+    (scene.site("ada", json!({"signUp": "Conflict", "hasTime": true}))).await?;
+    pass(120).await;
+    let condition = scene.condition("ada").await?;
+    ensure!(condition.contains("a random value"), "{condition}");
+    ensure!(scene.stage.get(SECRET, "ada").await?.is_null());
     Ok(())
 }

@@ -71,6 +71,23 @@ async fn a_stored_request_stands_in_only_while_its_reads_are_unchanged() -> Resu
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_creation_with_the_time_happens_once_while_a_later_write_fails() -> Result<()> {
+    for keys in ["Honored", "Ignored"] {
+        let mut scene = start(keys).await?;
+        scene.set_source(1).await?;
+        scene.server.state().refuses_settings = true;
+        let spec = json!({"lookUp": "None", "hasTime": true, "source": "source"});
+        scene.site("ada", spec).await?;
+        pass(30).await;
+        scene.restart(true).await?;
+        pass(30).await;
+        ensure!(scene.server.keys("PUT settings").len() > 1, "{keys}");
+        ensure!(scene.server.users("ada") == 1, "{keys}");
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_request_that_returns_has_a_new_key_and_an_unchanged_one_keeps_it() -> Result<()> {
     let mut scene = start("Honored").await?;
     scene.set_source(1).await?;
