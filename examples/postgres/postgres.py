@@ -99,9 +99,12 @@ def sync_and_rotate(db: Object, cluster: Cluster, logins: list[Object]) -> timed
     logins = [stage(login) for login in logins]
     users = [{"name": login.annotations[USER], "password": value(login, "pending") or value(login, "password")} for login in logins]
     variables = f"SELECT {literal(users)} AS users, {literal(db.spec['databases'])} AS databases, '{cluster.input.context.now}' AS now \\gset"
-    command = ["psql", "--username=postgres", "--no-psqlrc", "--quiet", "--set=ON_ERROR_STOP=1", "--set=VERBOSITY=terse"]
+    options = ["--username=postgres", "--no-psqlrc", "--quiet", "--set=ON_ERROR_STOP=1", "--set=VERBOSITY=terse"]
+    start = SETTINGS + variables + TERMS
+    # The query is a read, so a rehearsal can send it. Only the script writes.
+    is_synced = run("query", db, cluster, ["psql", "--tuples-only", "--no-align", *options], stdin=start + QUERY, writes=False).stdout == "synced\n"
     # A script whose input or connection was cut can end with the exit code 0.
-    if not run(db, cluster, command, stdin=SETTINGS + variables + SYNC).stdout.endswith("synced\n"):
+    if not is_synced and not run("script", db, cluster, ["psql", *options], stdin=start + SYNC).stdout.endswith("synced\n"):
         raise Problem("psql did not reach the end of its script")
     logins = [promote(login) for login in logins]
     return min(map(until_rotation, logins))
@@ -113,14 +116,30 @@ SET log_min_messages = panic; SET track_activities = off; SET pg_stat_statements
 SET standard_conforming_strings = on; SET search_path = pg_catalog; SET statement_timeout = '20s';
 """
 
-# Each query yields the statements that are needed, and `\gexec` runs them. The comment of a user is `operator TIME PROOF`.
+# The comment of a user is `operator TIME PROOF`.
 # - The proof is a hash of the password and of its stored form. It shows whether either has changed.
 # - The time stops the late script of a host that has died, which would bring back an old password.
-SYNC = r"""
-SELECT FROM pg_advisory_lock(5432);
+TERMS = r"""
 \set comment 'shobj_description(oid, ''pg_authid'')'
 \set proof 'encode(sha256(convert_to(concat(password, rolpassword), ''UTF8'')), ''hex'')'
 \set wanted 'json_to_recordset(' :'users' ') AS wanted(name text, password text)'
+\set dbs 'json_to_recordset(' :'databases' ') AS wanted(name text, owner text) LEFT JOIN pg_database ON datname = name'
+SELECT FROM pg_advisory_lock(5432) \gset
+"""
+
+# Prints `synced` if the script below would have nothing to do.
+QUERY = r"""
+BEGIN READ ONLY;
+SELECT 'synced' WHERE NOT EXISTS (
+  SELECT FROM :wanted LEFT JOIN pg_authid ON rolname = name
+    WHERE oid IS NULL OR NOT rolcanlogin OR rolvaliduntil < 'infinity' OR split_part(:comment, ' ', 3) IS DISTINCT FROM :proof
+  UNION ALL SELECT FROM pg_authid WHERE rolcanlogin AND :comment LIKE 'operator %' AND rolname NOT IN (SELECT name FROM :wanted)
+  UNION ALL SELECT FROM :dbs WHERE datacl IS NULL OR pg_get_userbyid(datdba) IS DISTINCT FROM owner
+);
+"""
+
+# Each query yields the statements that are needed, and `\gexec` runs them.
+SYNC = r"""
 BEGIN;
 SELECT $$DO 'BEGIN RAISE ''a later run has changed the users; if this lasts, check the clocks of the hosts''; END'$$
   FROM pg_authid WHERE :comment LIKE 'operator %' AND split_part(:comment, ' ', 2) > :'now' COLLATE "C" \gexec
@@ -135,7 +154,7 @@ COMMIT;
 SELECT CASE WHEN oid IS NULL THEN format('CREATE DATABASE %I', name) END,
     CASE WHEN datacl IS NULL THEN format('REVOKE ALL ON DATABASE %I FROM PUBLIC', name) END,
     CASE WHEN pg_get_userbyid(datdba) IS DISTINCT FROM owner THEN format('ALTER DATABASE %I OWNER TO %I', name, owner) END
-  FROM json_to_recordset(:'databases') AS wanted(name text, owner text) LEFT JOIN pg_database ON datname = name \gexec
+  FROM :dbs \gexec
 \echo synced
 """
 
@@ -179,7 +198,7 @@ def until_backup(db: Object, cluster: Cluster, status: dict[str, Any]) -> timede
 def back_up(db: Object, cluster: Cluster) -> dict[str, Any]:
     """Uploads a dump, and returns its description once the store has confirmed its size and checksum."""
     command = ["pg_dumpall", "--username=postgres", "--no-role-passwords", "--lock-wait-timeout=20s"]
-    output = run(db, cluster, command, binary=True, limit_bytes=MAX_DUMP_MIB << 20)
+    output = run("pg_dumpall", db, cluster, command, binary=True, limit_bytes=MAX_DUMP_MIB << 20)
     dump = output.stdout_bytes
     if output.truncated:
         raise Problem(f"the dump exceeds {MAX_DUMP_MIB} MiB; remove `spec.backup`, and back up this server with another tool")
@@ -209,10 +228,10 @@ def back_up(db: Object, cluster: Cluster) -> dict[str, Any]:
 # Requests and times
 
 
-def run(db: Object, cluster: Cluster, command: list[str], **options: Any) -> pods.ExecOutput:
+def run(name: str, db: Object, cluster: Cluster, command: list[str], **options: Any) -> pods.ExecOutput:
     """Runs a command in the server's container."""
     operation = pods.exec(db.namespace, f"{db.name}-postgres-0", command, container="postgres", check=False, **options)
-    output = pods.ExecOutput.of(attempt(cluster, command[0], operation))
+    output = pods.ExecOutput.of(attempt(cluster, name, operation))
     if output.exit_code:
         raise Problem(f"{command[0]} exited with {output.exit_code}: {' '.join(output.stderr.splitlines()[-3:])}")
     return output

@@ -11,6 +11,7 @@ NOW, LONG_AGO = "2026-01-01T00:00:00.000Z", "2020-01-01T00:00:00Z"
 DUMP = "-- PostgreSQL database cluster dump complete\n--\n\n"
 STORED = {"content-length": str(len(DUMP)), "etag": f'"{hashlib.md5(DUMP.encode()).hexdigest()}"'}
 STORE = {"url": "https://s3.example.com/backups", "intervalHours": 24}
+QUERY_COMMAND = ["psql", "--tuples-only"]
 URL = "endpoint://store/default/shop/20260101T000000Z.sql"
 
 
@@ -24,13 +25,13 @@ def secret(rotated_at=NOW, owner="shop", **data):
 class Run:
     """Calls the handler for a server that is ready."""
 
-    def __init__(self, *secrets, execs=(), put=200, stored=STORED, status=None, **spec):
+    def __init__(self, *secrets, execs=(), put=200, stored=STORED, status=None, queried="", **spec):
         db = {"apiVersion": "example.com/v1", "kind": "Postgres", "metadata": {"namespace": "default", "name": "shop", "uid": "1"}}
         db |= {"spec": {"version": "18", "storage": "1Gi", "rotationHours": 1, "users": [], "databases": [], **spec}, "status": status}
         cluster = FakeCluster(
             secrets,
             members={"server": {"status": {"readyReplicas": 1}}},
-            execs=[*execs, FakeExec(["psql"], stdout="synced\n"), FakeExec(["pg_dumpall"], stdout=DUMP)],
+            execs=[FakeExec(QUERY_COMMAND, stdout=queried), *execs, FakeExec(["psql"], stdout="synced\n"), FakeExec(["pg_dumpall"], stdout=DUMP)],
             responses={f"PUT {URL}": (put, None), f"HEAD {URL}": (200, None, stored.items())},
         )
         self.status = json.loads(reconcile(db, cluster).to_wire().statuses[0].status)
@@ -44,15 +45,18 @@ class Run:
 class TestPasswords(unittest.TestCase):
     def test_a_new_password_is_stored_before_the_server_gets_it(self):
         run = Run(secret(LONG_AGO))
-        self.assertEqual(run.steps, ["stage", "psql", "promote"])
+        self.assertEqual(run.steps, ["stage", "query", "script", "promote"])
         new = run.data[0]["pending"]
         self.assertEqual([(one["password"], one.get("pending")) for one in run.data], [("old", new), (new, None)])
         self.assertEqual(run.written[0]["metadata"]["resourceVersion"], "7")
-        self.assertIn(new.encode(), run.commands[0].stdin)
+        self.assertIn(new.encode(), run.commands[1].stdin)
+
+    def test_a_server_that_agrees_gets_no_script(self):
+        self.assertEqual(Run(secret(), queried="synced\n").steps, ["query"])
 
     def test_an_interrupted_rotation_keeps_its_password(self):
         run = Run(secret(LONG_AGO, pending="staged"))
-        self.assertEqual((run.steps, run.data[0]["password"]), (["psql", "promote"], "staged"))
+        self.assertEqual((run.steps, run.data[0]["password"]), (["query", "script", "promote"], "staged"))
 
     def test_a_binary_password_names_its_secret(self):
         run = Run(secret() | {"data": {"password": "/w=="}})
@@ -62,7 +66,7 @@ class TestPasswords(unittest.TestCase):
     def test_an_unconfirmed_password_is_not_promoted(self):
         for psql in [FakeExec(["psql"], exit_code=3), FakeExec(["psql"], lost=True), FakeExec(["psql"], stdout="")]:
             run = Run(secret(LONG_AGO), execs=[psql])
-            self.assertEqual((run.steps, run.reason), (["stage", "psql"], "SyncFailed"))
+            self.assertEqual((run.steps, run.reason), (["stage", "query", "script"], "SyncFailed"))
 
     def test_repeated_random_numbers_give_different_passwords(self):
         with patch("secrets.token_hex", return_value="same"):
@@ -77,16 +81,16 @@ class TestPasswords(unittest.TestCase):
 class TestBackups(unittest.TestCase):
     def test_a_confirmed_backup_is_repeated_only_for_another_store(self):
         first = Run(secret(), backup=STORE)
-        self.assertEqual((first.steps, first.reason), (["psql", "pg_dumpall", "PUT", "HEAD"], "AsExpected"))
+        self.assertEqual((first.steps, first.reason), (["query", "script", "pg_dumpall", "PUT", "HEAD"], "AsExpected"))
         idle = Run(secret(), backup=STORE, status=first.status)
-        self.assertEqual((idle.steps, idle.status), (["psql"], first.status))
+        self.assertEqual((idle.steps, idle.status), (["query", "script"], first.status))
         self.assertEqual(Run(secret(), backup=STORE | {"url": "https://s3.example.com/new"}, status=first.status).steps, first.steps)
 
     def test_a_cut_dump_is_not_uploaded(self):
         cut_at_a_false_end = DUMP.rjust(MAX_DUMP_MIB << 20) + DUMP
         for dump in [{"stdout": DUMP[:-9]}, {"stdout": cut_at_a_false_end}, {"stdout": DUMP, "exit_code": 1}, {"lost": True}]:
             run = Run(secret(), backup=STORE, execs=[FakeExec(["pg_dumpall"], **dump)])
-            self.assertEqual((run.steps, run.reason), (["psql", "pg_dumpall"], "BackupFailed"))
+            self.assertEqual((run.steps, run.reason), (["query", "script", "pg_dumpall"], "BackupFailed"))
 
     def test_an_unconfirmed_upload_is_not_reported_and_stops_no_rotation(self):
         for store in [{"put": 403}, {"stored": STORED | {"etag": '"0"'}}, {"stored": STORED | {"content-length": "1"}}]:

@@ -123,6 +123,8 @@ effects:
         check: false
         command:
         - psql
+        - --tuples-only
+        - --no-align
         - --username=postgres
         - --no-psqlrc
         - --quiet
@@ -133,26 +135,20 @@ effects:
           SET log_min_messages = panic; SET track_activities = off; SET pg_stat_statements.track = 'none';
           SET standard_conforming_strings = on; SET search_path = pg_catalog; SET statement_timeout = '20s';
           SELECT '[{"name": "postgres", "password": "[redacted]"}, {"name": "web", "password": "[redacted]"}]' AS users, '[{"name": "orders", "owner": "web"}]' AS databases, '2026-01-31T08:00:04.000Z' AS now \gset
-          SELECT FROM pg_advisory_lock(5432);
           \set comment 'shobj_description(oid, ''pg_authid'')'
           \set proof 'encode(sha256(convert_to(concat(password, rolpassword), ''UTF8'')), ''hex'')'
           \set wanted 'json_to_recordset(' :'users' ') AS wanted(name text, password text)'
-          BEGIN;
-          SELECT $$DO 'BEGIN RAISE ''a later run has changed the users; if this lasts, check the clocks of the hosts''; END'$$
-            FROM pg_authid WHERE :comment LIKE 'operator %' AND split_part(:comment, ' ', 2) > :'now' COLLATE "C" \gexec
-          SELECT format('CREATE ROLE %I', name) FROM :wanted WHERE name NOT IN (SELECT rolname FROM pg_authid) \gexec
-          SELECT format('ALTER ROLE %I LOGIN PASSWORD %L VALID UNTIL ''infinity''', name, password) FROM :wanted JOIN pg_authid ON rolname = name
-            WHERE NOT rolcanlogin OR rolvaliduntil < 'infinity' OR split_part(:comment, ' ', 3) IS DISTINCT FROM :proof \gexec
-          SELECT format('COMMENT ON ROLE %I IS ''operator %s %s''', name, :'now', :proof) FROM :wanted JOIN pg_authid ON rolname = name
-            WHERE split_part(:comment, ' ', 3) IS DISTINCT FROM :proof \gexec
-          SELECT format('ALTER ROLE %I NOLOGIN PASSWORD NULL; COMMENT ON ROLE %1$I IS ''operator %2$s removed''', rolname, :'now')
-            FROM pg_authid WHERE rolcanlogin AND :comment LIKE 'operator %' AND rolname NOT IN (SELECT name FROM :wanted) \gexec
-          COMMIT;
-          SELECT CASE WHEN oid IS NULL THEN format('CREATE DATABASE %I', name) END,
-              CASE WHEN datacl IS NULL THEN format('REVOKE ALL ON DATABASE %I FROM PUBLIC', name) END,
-              CASE WHEN pg_get_userbyid(datdba) IS DISTINCT FROM owner THEN format('ALTER DATABASE %I OWNER TO %I', name, owner) END
-            FROM json_to_recordset(:'databases') AS wanted(name text, owner text) LEFT JOIN pg_database ON datname = name \gexec
-          \echo synced
+          \set dbs 'json_to_recordset(' :'databases' ') AS wanted(name text, owner text) LEFT JOIN pg_database ON datname = name'
+          SELECT FROM pg_advisory_lock(5432) \gset
+
+          BEGIN READ ONLY;
+          SELECT 'synced' WHERE NOT EXISTS (
+            SELECT FROM :wanted LEFT JOIN pg_authid ON rolname = name
+              WHERE oid IS NULL OR NOT rolcanlogin OR rolvaliduntil < 'infinity' OR split_part(:comment, ' ', 3) IS DISTINCT FROM :proof
+            UNION ALL SELECT FROM pg_authid WHERE rolcanlogin AND :comment LIKE 'operator %' AND rolname NOT IN (SELECT name FROM :wanted)
+            UNION ALL SELECT FROM :dbs WHERE datacl IS NULL OR pg_get_userbyid(datdba) IS DISTINCT FROM owner
+          );
+        writes: false
     - exec pg_dumpall in default/shop-postgres-0 (postgres):
         binary: true
         check: false
@@ -174,6 +170,8 @@ effects:
         check: false
         command:
         - psql
+        - --tuples-only
+        - --no-align
         - --username=postgres
         - --no-psqlrc
         - --quiet
@@ -184,26 +182,20 @@ effects:
           SET log_min_messages = panic; SET track_activities = off; SET pg_stat_statements.track = 'none';
           SET standard_conforming_strings = on; SET search_path = pg_catalog; SET statement_timeout = '20s';
           SELECT '[{"name": "postgres", "password": "[redacted]"}, {"name": "web", "password": "[redacted]"}]' AS users, '[{"name": "orders", "owner": "web"}]' AS databases, '2026-01-31T08:05:04.000Z' AS now \gset
-          SELECT FROM pg_advisory_lock(5432);
           \set comment 'shobj_description(oid, ''pg_authid'')'
           \set proof 'encode(sha256(convert_to(concat(password, rolpassword), ''UTF8'')), ''hex'')'
           \set wanted 'json_to_recordset(' :'users' ') AS wanted(name text, password text)'
-          BEGIN;
-          SELECT $$DO 'BEGIN RAISE ''a later run has changed the users; if this lasts, check the clocks of the hosts''; END'$$
-            FROM pg_authid WHERE :comment LIKE 'operator %' AND split_part(:comment, ' ', 2) > :'now' COLLATE "C" \gexec
-          SELECT format('CREATE ROLE %I', name) FROM :wanted WHERE name NOT IN (SELECT rolname FROM pg_authid) \gexec
-          SELECT format('ALTER ROLE %I LOGIN PASSWORD %L VALID UNTIL ''infinity''', name, password) FROM :wanted JOIN pg_authid ON rolname = name
-            WHERE NOT rolcanlogin OR rolvaliduntil < 'infinity' OR split_part(:comment, ' ', 3) IS DISTINCT FROM :proof \gexec
-          SELECT format('COMMENT ON ROLE %I IS ''operator %s %s''', name, :'now', :proof) FROM :wanted JOIN pg_authid ON rolname = name
-            WHERE split_part(:comment, ' ', 3) IS DISTINCT FROM :proof \gexec
-          SELECT format('ALTER ROLE %I NOLOGIN PASSWORD NULL; COMMENT ON ROLE %1$I IS ''operator %2$s removed''', rolname, :'now')
-            FROM pg_authid WHERE rolcanlogin AND :comment LIKE 'operator %' AND rolname NOT IN (SELECT name FROM :wanted) \gexec
-          COMMIT;
-          SELECT CASE WHEN oid IS NULL THEN format('CREATE DATABASE %I', name) END,
-              CASE WHEN datacl IS NULL THEN format('REVOKE ALL ON DATABASE %I FROM PUBLIC', name) END,
-              CASE WHEN pg_get_userbyid(datdba) IS DISTINCT FROM owner THEN format('ALTER DATABASE %I OWNER TO %I', name, owner) END
-            FROM json_to_recordset(:'databases') AS wanted(name text, owner text) LEFT JOIN pg_database ON datname = name \gexec
-          \echo synced
+          \set dbs 'json_to_recordset(' :'databases' ') AS wanted(name text, owner text) LEFT JOIN pg_database ON datname = name'
+          SELECT FROM pg_advisory_lock(5432) \gset
+
+          BEGIN READ ONLY;
+          SELECT 'synced' WHERE NOT EXISTS (
+            SELECT FROM :wanted LEFT JOIN pg_authid ON rolname = name
+              WHERE oid IS NULL OR NOT rolcanlogin OR rolvaliduntil < 'infinity' OR split_part(:comment, ' ', 3) IS DISTINCT FROM :proof
+            UNION ALL SELECT FROM pg_authid WHERE rolcanlogin AND :comment LIKE 'operator %' AND rolname NOT IN (SELECT name FROM :wanted)
+            UNION ALL SELECT FROM :dbs WHERE datacl IS NULL OR pg_get_userbyid(datdba) IS DISTINCT FROM owner
+          );
+        writes: false
     - exec pg_dumpall in default/shop-postgres-0 (postgres), as before
     - "PUT endpoint://store/default/shop/20260131T080504Z.sql":
         body: |+

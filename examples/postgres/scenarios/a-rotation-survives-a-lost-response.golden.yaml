@@ -89,6 +89,8 @@ effects:
         check: false
         command:
         - psql
+        - --tuples-only
+        - --no-align
         - --username=postgres
         - --no-psqlrc
         - --quiet
@@ -99,26 +101,20 @@ effects:
           SET log_min_messages = panic; SET track_activities = off; SET pg_stat_statements.track = 'none';
           SET standard_conforming_strings = on; SET search_path = pg_catalog; SET statement_timeout = '20s';
           SELECT '[{"name": "postgres", "password": "[redacted]"}]' AS users, '[]' AS databases, '2026-01-31T08:00:04.000Z' AS now \gset
-          SELECT FROM pg_advisory_lock(5432);
           \set comment 'shobj_description(oid, ''pg_authid'')'
           \set proof 'encode(sha256(convert_to(concat(password, rolpassword), ''UTF8'')), ''hex'')'
           \set wanted 'json_to_recordset(' :'users' ') AS wanted(name text, password text)'
-          BEGIN;
-          SELECT $$DO 'BEGIN RAISE ''a later run has changed the users; if this lasts, check the clocks of the hosts''; END'$$
-            FROM pg_authid WHERE :comment LIKE 'operator %' AND split_part(:comment, ' ', 2) > :'now' COLLATE "C" \gexec
-          SELECT format('CREATE ROLE %I', name) FROM :wanted WHERE name NOT IN (SELECT rolname FROM pg_authid) \gexec
-          SELECT format('ALTER ROLE %I LOGIN PASSWORD %L VALID UNTIL ''infinity''', name, password) FROM :wanted JOIN pg_authid ON rolname = name
-            WHERE NOT rolcanlogin OR rolvaliduntil < 'infinity' OR split_part(:comment, ' ', 3) IS DISTINCT FROM :proof \gexec
-          SELECT format('COMMENT ON ROLE %I IS ''operator %s %s''', name, :'now', :proof) FROM :wanted JOIN pg_authid ON rolname = name
-            WHERE split_part(:comment, ' ', 3) IS DISTINCT FROM :proof \gexec
-          SELECT format('ALTER ROLE %I NOLOGIN PASSWORD NULL; COMMENT ON ROLE %1$I IS ''operator %2$s removed''', rolname, :'now')
-            FROM pg_authid WHERE rolcanlogin AND :comment LIKE 'operator %' AND rolname NOT IN (SELECT name FROM :wanted) \gexec
-          COMMIT;
-          SELECT CASE WHEN oid IS NULL THEN format('CREATE DATABASE %I', name) END,
-              CASE WHEN datacl IS NULL THEN format('REVOKE ALL ON DATABASE %I FROM PUBLIC', name) END,
-              CASE WHEN pg_get_userbyid(datdba) IS DISTINCT FROM owner THEN format('ALTER DATABASE %I OWNER TO %I', name, owner) END
-            FROM json_to_recordset(:'databases') AS wanted(name text, owner text) LEFT JOIN pg_database ON datname = name \gexec
-          \echo synced
+          \set dbs 'json_to_recordset(' :'databases' ') AS wanted(name text, owner text) LEFT JOIN pg_database ON datname = name'
+          SELECT FROM pg_advisory_lock(5432) \gset
+
+          BEGIN READ ONLY;
+          SELECT 'synced' WHERE NOT EXISTS (
+            SELECT FROM :wanted LEFT JOIN pg_authid ON rolname = name
+              WHERE oid IS NULL OR NOT rolcanlogin OR rolvaliduntil < 'infinity' OR split_part(:comment, ' ', 3) IS DISTINCT FROM :proof
+            UNION ALL SELECT FROM pg_authid WHERE rolcanlogin AND :comment LIKE 'operator %' AND rolname NOT IN (SELECT name FROM :wanted)
+            UNION ALL SELECT FROM :dbs WHERE datacl IS NULL OR pg_get_userbyid(datdba) IS DISTINCT FROM owner
+          );
+        writes: false
     - again: after 296s
     - "status, changed":
         ".conditions[0].lastTransitionTime": "2026-01-31T08:00:04Z"
@@ -160,6 +156,36 @@ effects:
           resourceVersion: "13"
           uid: ca5dc712-7763-48c8-91b9-23e62ed59fea
         type: Opaque
+    - exec psql in default/shop-postgres-0 (postgres):
+        check: false
+        command:
+        - psql
+        - --tuples-only
+        - --no-align
+        - --username=postgres
+        - --no-psqlrc
+        - --quiet
+        - --set=ON_ERROR_STOP=1
+        - --set=VERBOSITY=terse
+        container: postgres
+        stdin: |
+          SET log_min_messages = panic; SET track_activities = off; SET pg_stat_statements.track = 'none';
+          SET standard_conforming_strings = on; SET search_path = pg_catalog; SET statement_timeout = '20s';
+          SELECT '[{"name": "postgres", "password": "[redacted]"}]' AS users, '[]' AS databases, '2026-01-31T08:05:00.000Z' AS now \gset
+          \set comment 'shobj_description(oid, ''pg_authid'')'
+          \set proof 'encode(sha256(convert_to(concat(password, rolpassword), ''UTF8'')), ''hex'')'
+          \set wanted 'json_to_recordset(' :'users' ') AS wanted(name text, password text)'
+          \set dbs 'json_to_recordset(' :'databases' ') AS wanted(name text, owner text) LEFT JOIN pg_database ON datname = name'
+          SELECT FROM pg_advisory_lock(5432) \gset
+
+          BEGIN READ ONLY;
+          SELECT 'synced' WHERE NOT EXISTS (
+            SELECT FROM :wanted LEFT JOIN pg_authid ON rolname = name
+              WHERE oid IS NULL OR NOT rolcanlogin OR rolvaliduntil < 'infinity' OR split_part(:comment, ' ', 3) IS DISTINCT FROM :proof
+            UNION ALL SELECT FROM pg_authid WHERE rolcanlogin AND :comment LIKE 'operator %' AND rolname NOT IN (SELECT name FROM :wanted)
+            UNION ALL SELECT FROM :dbs WHERE datacl IS NULL OR pg_get_userbyid(datdba) IS DISTINCT FROM owner
+          );
+        writes: false
     - exec psql in default/shop-postgres-0 (postgres) (OutcomeUnknown):
         check: false
         command:
@@ -174,10 +200,12 @@ effects:
           SET log_min_messages = panic; SET track_activities = off; SET pg_stat_statements.track = 'none';
           SET standard_conforming_strings = on; SET search_path = pg_catalog; SET statement_timeout = '20s';
           SELECT '[{"name": "postgres", "password": "[redacted]"}]' AS users, '[]' AS databases, '2026-01-31T08:05:00.000Z' AS now \gset
-          SELECT FROM pg_advisory_lock(5432);
           \set comment 'shobj_description(oid, ''pg_authid'')'
           \set proof 'encode(sha256(convert_to(concat(password, rolpassword), ''UTF8'')), ''hex'')'
           \set wanted 'json_to_recordset(' :'users' ') AS wanted(name text, password text)'
+          \set dbs 'json_to_recordset(' :'databases' ') AS wanted(name text, owner text) LEFT JOIN pg_database ON datname = name'
+          SELECT FROM pg_advisory_lock(5432) \gset
+
           BEGIN;
           SELECT $$DO 'BEGIN RAISE ''a later run has changed the users; if this lasts, check the clocks of the hosts''; END'$$
             FROM pg_authid WHERE :comment LIKE 'operator %' AND split_part(:comment, ' ', 2) > :'now' COLLATE "C" \gexec
@@ -192,7 +220,7 @@ effects:
           SELECT CASE WHEN oid IS NULL THEN format('CREATE DATABASE %I', name) END,
               CASE WHEN datacl IS NULL THEN format('REVOKE ALL ON DATABASE %I FROM PUBLIC', name) END,
               CASE WHEN pg_get_userbyid(datdba) IS DISTINCT FROM owner THEN format('ALTER DATABASE %I OWNER TO %I', name, owner) END
-            FROM json_to_recordset(:'databases') AS wanted(name text, owner text) LEFT JOIN pg_database ON datname = name \gexec
+            FROM :dbs \gexec
           \echo synced
     - again: after 30s
     - "status, changed":
@@ -200,6 +228,7 @@ effects:
         ".conditions[0].message": "exec psql in default/shop-postgres-0 (postgres): the response was lost; the command may have run"
         ".conditions[0].reason": SyncFailed
         ".conditions[0].status": "False"
+    - exec psql in default/shop-postgres-0 (postgres), as before
     - exec psql in default/shop-postgres-0 (postgres):
         check: false
         command:
@@ -214,10 +243,12 @@ effects:
           SET log_min_messages = panic; SET track_activities = off; SET pg_stat_statements.track = 'none';
           SET standard_conforming_strings = on; SET search_path = pg_catalog; SET statement_timeout = '20s';
           SELECT '[{"name": "postgres", "password": "[redacted]"}]' AS users, '[]' AS databases, '2026-01-31T08:05:00.000Z' AS now \gset
-          SELECT FROM pg_advisory_lock(5432);
           \set comment 'shobj_description(oid, ''pg_authid'')'
           \set proof 'encode(sha256(convert_to(concat(password, rolpassword), ''UTF8'')), ''hex'')'
           \set wanted 'json_to_recordset(' :'users' ') AS wanted(name text, password text)'
+          \set dbs 'json_to_recordset(' :'databases' ') AS wanted(name text, owner text) LEFT JOIN pg_database ON datname = name'
+          SELECT FROM pg_advisory_lock(5432) \gset
+
           BEGIN;
           SELECT $$DO 'BEGIN RAISE ''a later run has changed the users; if this lasts, check the clocks of the hosts''; END'$$
             FROM pg_authid WHERE :comment LIKE 'operator %' AND split_part(:comment, ' ', 2) > :'now' COLLATE "C" \gexec
@@ -232,7 +263,7 @@ effects:
           SELECT CASE WHEN oid IS NULL THEN format('CREATE DATABASE %I', name) END,
               CASE WHEN datacl IS NULL THEN format('REVOKE ALL ON DATABASE %I FROM PUBLIC', name) END,
               CASE WHEN pg_get_userbyid(datdba) IS DISTINCT FROM owner THEN format('ALTER DATABASE %I OWNER TO %I', name, owner) END
-            FROM json_to_recordset(:'databases') AS wanted(name text, owner text) LEFT JOIN pg_database ON datname = name \gexec
+            FROM :dbs \gexec
           \echo synced
     - "replace secrets default/shop-postgres-login, changed":
         .data.password: NDNmM2Q2NjU1MTQ3MDRmOTQ4ZTAyMTczZTQ1YTNlZjJkMjNmZWM4Mw==
@@ -247,13 +278,78 @@ effects:
           manager: cfgr/default/postgres
           operation: Update
           time: "2026-01-31T08:05:00Z"
-        .metadata.resourceVersion: "30"
+        .metadata.resourceVersion: "31"
     - again: after 3600s
     - "status, changed":
         ".conditions[0].message": ""
         ".conditions[0].reason": AsExpected
         ".conditions[0].status": "True"
-    - exec psql in default/shop-postgres-0 (postgres), as before
+    - exec psql in default/shop-postgres-0 (postgres):
+        check: false
+        command:
+        - psql
+        - --tuples-only
+        - --no-align
+        - --username=postgres
+        - --no-psqlrc
+        - --quiet
+        - --set=ON_ERROR_STOP=1
+        - --set=VERBOSITY=terse
+        container: postgres
+        stdin: |
+          SET log_min_messages = panic; SET track_activities = off; SET pg_stat_statements.track = 'none';
+          SET standard_conforming_strings = on; SET search_path = pg_catalog; SET statement_timeout = '20s';
+          SELECT '[{"name": "postgres", "password": "[redacted]"}]' AS users, '[]' AS databases, '2026-01-31T08:05:00.000Z' AS now \gset
+          \set comment 'shobj_description(oid, ''pg_authid'')'
+          \set proof 'encode(sha256(convert_to(concat(password, rolpassword), ''UTF8'')), ''hex'')'
+          \set wanted 'json_to_recordset(' :'users' ') AS wanted(name text, password text)'
+          \set dbs 'json_to_recordset(' :'databases' ') AS wanted(name text, owner text) LEFT JOIN pg_database ON datname = name'
+          SELECT FROM pg_advisory_lock(5432) \gset
+
+          BEGIN READ ONLY;
+          SELECT 'synced' WHERE NOT EXISTS (
+            SELECT FROM :wanted LEFT JOIN pg_authid ON rolname = name
+              WHERE oid IS NULL OR NOT rolcanlogin OR rolvaliduntil < 'infinity' OR split_part(:comment, ' ', 3) IS DISTINCT FROM :proof
+            UNION ALL SELECT FROM pg_authid WHERE rolcanlogin AND :comment LIKE 'operator %' AND rolname NOT IN (SELECT name FROM :wanted)
+            UNION ALL SELECT FROM :dbs WHERE datacl IS NULL OR pg_get_userbyid(datdba) IS DISTINCT FROM owner
+          );
+        writes: false
+    - exec psql in default/shop-postgres-0 (postgres):
+        check: false
+        command:
+        - psql
+        - --username=postgres
+        - --no-psqlrc
+        - --quiet
+        - --set=ON_ERROR_STOP=1
+        - --set=VERBOSITY=terse
+        container: postgres
+        stdin: |
+          SET log_min_messages = panic; SET track_activities = off; SET pg_stat_statements.track = 'none';
+          SET standard_conforming_strings = on; SET search_path = pg_catalog; SET statement_timeout = '20s';
+          SELECT '[{"name": "postgres", "password": "[redacted]"}]' AS users, '[]' AS databases, '2026-01-31T08:05:00.000Z' AS now \gset
+          \set comment 'shobj_description(oid, ''pg_authid'')'
+          \set proof 'encode(sha256(convert_to(concat(password, rolpassword), ''UTF8'')), ''hex'')'
+          \set wanted 'json_to_recordset(' :'users' ') AS wanted(name text, password text)'
+          \set dbs 'json_to_recordset(' :'databases' ') AS wanted(name text, owner text) LEFT JOIN pg_database ON datname = name'
+          SELECT FROM pg_advisory_lock(5432) \gset
+
+          BEGIN;
+          SELECT $$DO 'BEGIN RAISE ''a later run has changed the users; if this lasts, check the clocks of the hosts''; END'$$
+            FROM pg_authid WHERE :comment LIKE 'operator %' AND split_part(:comment, ' ', 2) > :'now' COLLATE "C" \gexec
+          SELECT format('CREATE ROLE %I', name) FROM :wanted WHERE name NOT IN (SELECT rolname FROM pg_authid) \gexec
+          SELECT format('ALTER ROLE %I LOGIN PASSWORD %L VALID UNTIL ''infinity''', name, password) FROM :wanted JOIN pg_authid ON rolname = name
+            WHERE NOT rolcanlogin OR rolvaliduntil < 'infinity' OR split_part(:comment, ' ', 3) IS DISTINCT FROM :proof \gexec
+          SELECT format('COMMENT ON ROLE %I IS ''operator %s %s''', name, :'now', :proof) FROM :wanted JOIN pg_authid ON rolname = name
+            WHERE split_part(:comment, ' ', 3) IS DISTINCT FROM :proof \gexec
+          SELECT format('ALTER ROLE %I NOLOGIN PASSWORD NULL; COMMENT ON ROLE %1$I IS ''operator %2$s removed''', rolname, :'now')
+            FROM pg_authid WHERE rolcanlogin AND :comment LIKE 'operator %' AND rolname NOT IN (SELECT name FROM :wanted) \gexec
+          COMMIT;
+          SELECT CASE WHEN oid IS NULL THEN format('CREATE DATABASE %I', name) END,
+              CASE WHEN datacl IS NULL THEN format('REVOKE ALL ON DATABASE %I FROM PUBLIC', name) END,
+              CASE WHEN pg_get_userbyid(datdba) IS DISTINCT FROM owner THEN format('ALTER DATABASE %I OWNER TO %I', name, owner) END
+            FROM :dbs \gexec
+          \echo synced
 end:
   objects:
     Secret:

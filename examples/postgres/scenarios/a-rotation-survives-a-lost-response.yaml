@@ -12,6 +12,7 @@ objects:
   - {apiVersion: example.com/v1, kind: Postgres, metadata: {name: shop, namespace: default}, spec: {rotationHours: 1}}
 exec:
   - {command: [psql], stdin: "*the-first-one*", stdout: "synced\n"}
+  - {command: [psql, --tuples-only], stdout: ""}
   - {command: [psql], lost: true, times: 1}
   - {command: [psql], stdout: "synced\n"}
 steps:

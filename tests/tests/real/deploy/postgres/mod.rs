@@ -101,7 +101,7 @@ async fn users_and_databases_follow_the_spec_and_keep_their_data() -> Result<()>
     assert!(scene.get("statefulset/shop-postgres").is_null());
     let claim = scene.get("pvc/data-shop-postgres-0")["metadata"].take();
     assert!(claim.is_object() && claim["deletionTimestamp"].is_null());
-    assert!(!scene.has_diverged_at("send#psql")?);
+    assert!(!scene.has_diverged_at("send#query")? && !scene.has_diverged_at("send#script")?);
     scene.finish()
 }
 
