@@ -3,10 +3,12 @@
 
 pub(crate) mod admitted;
 pub mod canary;
+pub(crate) mod earlier;
 pub(crate) mod hold;
 pub(crate) mod last_good;
 pub(crate) mod pinned_modules;
 pub(crate) mod source_code;
+pub(crate) mod stages;
 pub(crate) mod tally;
 pub(crate) mod version;
 
@@ -17,6 +19,7 @@ use configurator_core::canary::{Cohort, Fraction, RunCounts};
 use configurator_core::document::Document;
 use configurator_core::module::RunModule;
 use configurator_core::plan::Failure;
+use configurator_core::rollout::steps::Trial;
 use configurator_core::run::{DepartedMember, Run, RunEnd, RunMember};
 use configurator_guest::module::Module;
 use parking_lot::{Mutex, RwLock};
@@ -31,9 +34,26 @@ pub struct Rollout {
     tally: Mutex<Tally>,
 }
 
-struct Modules {
+/// The version of each object.
+#[derive(Clone)]
+pub(crate) struct Assignment {
     stable: Version,
-    canary: Option<(Cohort, Version)>,
+    pub(crate) canary: Option<(Cohort, Version)>,
+    /// See [`earlier`]. The first one that has an object handles it.
+    pub(crate) earlier: Vec<(Cohort, Version)>,
+}
+
+impl Assignment {
+    /// Returns the version that handles all these objects. A batch never mixes versions.
+    pub(crate) fn of<'u>(&self, uids: impl Iterator<Item = &'u str> + Clone) -> &Version {
+        let mut all = self.canary.iter().chain(&self.earlier);
+        all.find(|(cohort, _)| uids.clone().all(|uid| cohort.contains(uid)))
+            .map_or(&self.stable, |(_, version)| version)
+    }
+}
+
+struct Modules {
+    running: Assignment,
     /// The digest and the parameters of the previous module, to which a phase may still be pinned.
     previous: Option<(String, Document)>,
     /// The digest of the last canary that the host rolled back.
@@ -50,23 +70,37 @@ impl Rollout {
         Self {
             modules: RwLock::new(Modules {
                 rolled_back: rolled_back.filter(|digest| digest != stable.digest()),
-                stable,
-                canary: None,
+                running: Assignment {
+                    stable,
+                    canary: None,
+                    earlier: Vec::new(),
+                },
                 previous,
             }),
             tally: Mutex::default(),
         }
     }
 
-    /// Returns the module for a run of these objects that starts now. The canary handles a batch only if it handles each object in it.
+    /// Returns the module for a run of these objects that starts now.
     #[must_use]
     pub fn choose(&self, members: &[RunMember]) -> RunModule {
-        let modules = self.modules.read();
-        match &modules.canary {
-            Some((cohort, canary)) if members.iter().all(|member| cohort.contains(&member.uid)) => {
-                canary.handle.clone()
-            }
-            _ => modules.stable.handle.clone(),
+        let uids = members.iter().map(|member| &*member.uid);
+        self.modules.read().running.of(uids).handle.clone()
+    }
+
+    pub(crate) fn assignment(&self) -> Assignment {
+        self.modules.read().running.clone()
+    }
+
+    /// Returns how far the revision of a run has come.
+    pub(crate) fn trial(&self, module: &RunModule) -> Trial {
+        let running = &self.modules.read().running;
+        match running.canary.as_ref().filter(|(_, it)| it.is(module)) {
+            Some((cohort, _)) if cohort.since.is_none() => Trial::Canary,
+            Some((cohort, _)) if cohort.fraction.percent() == 100 => Trial::LastStep,
+            Some(_) => Trial::Step,
+            None if running.earlier.iter().any(|(_, it)| it.is(module)) => Trial::Step,
+            None => Trial::Over,
         }
     }
 
@@ -77,8 +111,15 @@ impl Rollout {
         members: &[RunMember],
     ) -> RunModule {
         let (chosen, modules) = (self.choose(members), self.modules.read());
-        let canary = modules.canary.iter().map(|(_, canary)| &canary.handle);
-        let mut running = [&chosen, &modules.stable.handle].into_iter().chain(canary);
+        let canary = (modules
+            .running
+            .canary
+            .iter()
+            .chain(&modules.running.earlier))
+        .map(|(_, canary)| &canary.handle);
+        let mut running = [&chosen, &modules.running.stable.handle]
+            .into_iter()
+            .chain(canary);
         match (
             running.find(|module| module.digest() == pinned.digest()),
             &modules.previous,
@@ -101,11 +142,11 @@ impl Rollout {
     #[must_use]
     pub fn stable(&self) -> Arc<Module> {
         let modules = self.modules.read();
-        modules.stable.module.clone()
+        modules.running.stable.module.clone()
     }
 
     pub(crate) fn stable_version(&self) -> Version {
-        self.modules.read().stable.clone()
+        self.modules.read().running.stable.clone()
     }
 
     /// Returns the canary, and the fraction of objects that it handles.
@@ -116,14 +157,14 @@ impl Rollout {
     }
 
     pub(crate) fn cohort(&self) -> Option<(Cohort, Version)> {
-        self.modules.read().canary.clone()
+        self.modules.read().running.canary.clone()
     }
 
     /// Returns whether this is the canary's module.
     #[must_use]
     pub fn is_canary(&self, module: &RunModule) -> bool {
         let modules = self.modules.read();
-        (modules.canary.as_ref()).is_some_and(|(_, canary)| canary.is(module))
+        (modules.running.canary.as_ref()).is_some_and(|(_, canary)| canary.is(module))
     }
 
     /// Returns whether the module with this digest was the last canary that the host rolled back. A phase that is pinned to it continues
@@ -138,12 +179,20 @@ impl Rollout {
     pub(crate) fn make_stable(&self, version: Version) {
         self.update(|modules| {
             (modules.rolled_back).take_if(|rolled_back| rolled_back == version.digest());
-            let before = std::mem::replace(&mut modules.stable, version);
-            if before.digest() != modules.stable.digest() {
+            let before = std::mem::replace(&mut modules.running.stable, version);
+            if before.digest() != modules.running.stable.digest() {
                 modules.previous = (before.handle.parameters().cloned())
                     .map(|parameters| (before.digest().to_owned(), parameters));
             }
-            modules.canary = None;
+            (modules.running.canary, modules.running.earlier) = (None, Vec::new());
+        });
+    }
+
+    /// Lets objects keep the versions of earlier rollouts. With `ends_canary`, the canary has no other objects from now on.
+    pub(crate) fn keep(&self, earlier: Vec<(Cohort, Version)>, ends_canary: bool) {
+        self.update(|modules| {
+            modules.running.earlier = earlier;
+            modules.running.canary.take_if(|_| ends_canary);
         });
     }
 
@@ -151,15 +200,15 @@ impl Rollout {
     pub(crate) fn start_cohort(&self, cohort: Cohort, canary: Version) {
         self.update(|modules| {
             (modules.rolled_back).take_if(|rolled_back| rolled_back == canary.digest());
-            modules.canary = Some((cohort, canary));
+            modules.running.canary = Some((cohort, canary));
         });
     }
 
-    /// Rolls the canary back. All new runs use the stable module.
+    /// Rolls the canary back. Its objects return to what they ran before.
     pub fn roll_back(&self) {
         self.update(|modules| {
-            if let Some((_, canary)) = modules.canary.take()
-                && canary.digest() != modules.stable.digest()
+            if let Some((_, canary)) = modules.running.canary.take()
+                && canary.digest() != modules.running.stable.digest()
             {
                 modules.rolled_back = Some(canary.digest().to_owned());
             }
@@ -222,7 +271,11 @@ impl Rollout {
         stable_failure: impl Fn(&str) -> Option<Box<Symptom>>,
     ) {
         let members = run.members();
+        let is_excused = |(cohort, _): (Cohort, Version)| {
+            members.iter().all(|it| cohort.excused.contains(&it.uid))
+        };
         if !self.is_canary(run.module())
+            || self.cohort().is_some_and(is_excused)
             || Self::repeats_stable_failures(
                 stable_failure,
                 members,
@@ -321,7 +374,7 @@ impl Rollout {
     #[must_use]
     pub fn canary_runs(&self, digest: &str) -> RunCounts {
         let modules = self.modules.read();
-        match &modules.canary {
+        match &modules.running.canary {
             Some((_, canary)) if canary.digest() == digest => self.tally.lock().counts,
             _ => RunCounts::default(),
         }

@@ -35,6 +35,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use configurator_core::canary::Cohort;
 use configurator_core::ceiling::Ceiling;
 use configurator_core::configurator::{Configurator, DeletionDetection};
 use configurator_core::queue::{Queue, Ticket};
@@ -62,6 +63,7 @@ use crate::effects::declarative::DeclarativeRequests;
 use crate::effects::parking::Availability;
 use crate::machine::commands::CommandEvent;
 use crate::machine::pending::CommandLimits;
+use crate::rollout::version::Version;
 use crate::run::driver::{PausedWork, RunContext, RunReport};
 use crate::run::object_records::ObjectRecords;
 use crate::sets::{self, WatchOptions};
@@ -343,12 +345,15 @@ impl Worker {
 
     fn on_module_change(&mut self, change: ModuleChange) {
         let now = self.now();
-        let (changed, canary) = change.apply(&self.parts.context.rollout);
+        let switch = change.apply(&self.parts.context.rollout);
+        let cohort_of = |(cohort, _): &(Cohort, Version)| cohort.clone();
+        let canary = switch.after.canary.as_ref().map(cohort_of);
+        (self.queue).set_earlier(switch.after.earlier.iter().map(cohort_of).collect());
         let has_deferred_deletions = self.parts.context.sets.is_some() && canary.is_none();
         self.queue.set_cohort(canary, now);
         self.record_stable_failures();
         // A canary defers deletions until it is promoted. Its objects then need another run, although their module is unchanged.
-        let is_changed = |uid: &str| has_deferred_deletions || changed.contains(uid);
+        let is_changed = |uid: &str| has_deferred_deletions || switch.concerns(uid);
         let mode = self.parts.configurator.machine.as_ref();
         let actions = match mode.map(|mode| mode.machine.has_upkeep()) {
             None | Some(true) => self.queue.rerun_matching(is_changed, now),

@@ -1906,13 +1906,11 @@ spec:
                             type: integer
                           steps:
                             description: >-
-                              Rising percentages, which replace `percent`. Each step lasts for `duration`,
-                              and until the sets of its objects are ready.
+                              The steps, which replace `percent`. The last one is always 100. Each lasts for
+                              `duration`, and until its objects are ready.
                             items:
-                              format: int64
-                              maximum: 100.0
-                              minimum: 1.0
-                              type: integer
+                              description: "A percentage, or an object with either `percent` or a label `selector`. With `approval: true`, the step waits for one."
+                              x-kubernetes-preserve-unknown-fields: true
                             maxItems: 20
                             type: array
                         type: object
@@ -2153,13 +2151,11 @@ spec:
                               type: integer
                             steps:
                               description: >-
-                                Rising percentages, which replace `percent`. Each step lasts for `duration`,
-                                and until the sets of its objects are ready.
+                                The steps, which replace `percent`. The last one is always 100. Each lasts for
+                                `duration`, and until its objects are ready.
                               items:
-                                format: int64
-                                maximum: 100.0
-                                minimum: 1.0
-                                type: integer
+                                description: "A percentage, or an object with either `percent` or a label `selector`. With `approval: true`, the step waits for one."
+                                x-kubernetes-preserve-unknown-fields: true
                               maxItems: 20
                               type: array
                           type: object
@@ -3161,6 +3157,12 @@ spec:
                     format: int64
                     minimum: 0.0
                     type: integer
+                  unready:
+                    default: 0
+                    description: The number of objects whose desired set is not ready.
+                    format: int64
+                    minimum: 0.0
+                    type: integer
                 required:
                 - failed
                 - objects
@@ -3212,6 +3214,37 @@ spec:
                   - refusals
                   - time
                   - uid
+                  type: object
+                type: array
+              earlierRevisions:
+                description: >-
+                  The revisions of interrupted rollouts that some objects still run, the newest
+                  first.
+                items:
+                  description: >-
+                    The revision of a rollout that another one has interrupted. Its objects keep it
+                    until a step gives them another.
+                  properties:
+                    added:
+                      description: The uids of its further objects.
+                      items:
+                        type: string
+                      type: array
+                    moduleDigest:
+                      default: ""
+                      description: The digest of its module.
+                      type: string
+                    percent:
+                      default: 0
+                      description: The percentage of the objects that the hashes of their uids select.
+                      format: int64
+                      maximum: 255.0
+                      minimum: 0.0
+                      type: integer
+                    revision:
+                      default: ""
+                      description: The revision. Without a rehearsal, this is the digest of the module.
+                      type: string
                   type: object
                 type: array
               failures:
@@ -3284,13 +3317,6 @@ spec:
                           description: The state of the canary's objects on this host.
                           nullable: true
                           properties:
-                            deferred:
-                              default: 0
-                              description: The number of objects that wait only for the promotion.
-                              format: int64
-                              maximum: 4294967295.0
-                              minimum: 0.0
-                              type: integer
                             example:
                               description: One of those objects, and what it waits for.
                               nullable: true
@@ -3414,6 +3440,12 @@ spec:
                           type: integer
                         objects:
                           description: The number of existing objects.
+                          format: int64
+                          minimum: 0.0
+                          type: integer
+                        unready:
+                          default: 0
+                          description: The number of objects whose desired set is not ready.
                           format: int64
                           minimum: 0.0
                           type: integer
@@ -3825,14 +3857,40 @@ spec:
                     minimum: 0.0
                     nullable: true
                     type: integer
+                  excused:
+                    description: >-
+                      The uids of the objects whose failure was approved. They get the revision at
+                      once, and hold no step.
+                    items:
+                      type: string
+                    type: array
                   from:
                     default: ""
                     description: The revision that it replaces.
                     type: string
+                  heldStep:
+                    description: The number of the step that waits for its own approval.
+                    format: int64
+                    maximum: 255.0
+                    minimum: 0.0
+                    nullable: true
+                    type: integer
                   message:
                     default: ""
                     description: What the rollout does or waits for.
                     type: string
+                  moduleDigest:
+                    description: The digest of its module.
+                    type: string
+                  percent:
+                    description: >-
+                      The percentage of the objects that the hashes of their uids select for the
+                      revision.
+                    format: int64
+                    maximum: 255.0
+                    minimum: 0.0
+                    nullable: true
+                    type: integer
                   rehearsal:
                     description: The result of the rehearsal.
                     nullable: true
@@ -3840,6 +3898,14 @@ spec:
                       broken:
                         default: 0
                         description: The number of objects that fail alike on both revisions.
+                        format: int64
+                        maximum: 4294967295.0
+                        minimum: 0.0
+                        type: integer
+                      denied:
+                        description: >-
+                          The number of objects that fail on the revision that they run, because the
+                          capabilities no longer allow one of its requests.
                         format: int64
                         maximum: 4294967295.0
                         minimum: 0.0
@@ -3858,6 +3924,10 @@ spec:
                               - Create
                               - Unknown
                               - Failure
+                              type: string
+                            error:
+                              description: For a failure, the error of the first example.
+                              nullable: true
                               type: string
                             examples:
                               description: Up to three of the watched objects.
@@ -3878,10 +3948,25 @@ spec:
                               items:
                                 type: string
                               type: array
+                            stays:
+                              description: True if the deleted object only leaves its set, and stays with its data.
+                              type: boolean
                           required:
                           - effect
                           - objects
                           type: object
+                        type: array
+                      failing:
+                        description: The uids of the objects that fail only on the new revision, until it proceeds.
+                        items:
+                          type: string
+                        type: array
+                      first:
+                        description: >-
+                          The uids of an earlier rollout's objects, which the steps take before all
+                          others.
+                        items:
+                          type: string
                         type: array
                       generation:
                         default: 0
@@ -3919,7 +4004,7 @@ spec:
                     description: The new revision. Without a rehearsal, this is the digest of the module.
                     type: string
                   since:
-                    description: The time at which that step began.
+                    description: The time at which the current step began.
                     nullable: true
                     type: string
                   stage:
@@ -3934,6 +4019,13 @@ spec:
                     type: string
                   step:
                     description: The number of the canary's step, from 1.
+                    format: int64
+                    maximum: 255.0
+                    minimum: 0.0
+                    nullable: true
+                    type: integer
+                  steps:
+                    description: The number of steps.
                     format: int64
                     maximum: 255.0
                     minimum: 0.0
@@ -5866,13 +5958,11 @@ spec:
                             type: integer
                           steps:
                             description: >-
-                              Rising percentages, which replace `percent`. Each step lasts for `duration`,
-                              and until the sets of its objects are ready.
+                              The steps, which replace `percent`. The last one is always 100. Each lasts for
+                              `duration`, and until its objects are ready.
                             items:
-                              format: int64
-                              maximum: 100.0
-                              minimum: 1.0
-                              type: integer
+                              description: "A percentage, or an object with either `percent` or a label `selector`. With `approval: true`, the step waits for one."
+                              x-kubernetes-preserve-unknown-fields: true
                             maxItems: 20
                             type: array
                         type: object
@@ -6113,13 +6203,11 @@ spec:
                               type: integer
                             steps:
                               description: >-
-                                Rising percentages, which replace `percent`. Each step lasts for `duration`,
-                                and until the sets of its objects are ready.
+                                The steps, which replace `percent`. The last one is always 100. Each lasts for
+                                `duration`, and until its objects are ready.
                               items:
-                                format: int64
-                                maximum: 100.0
-                                minimum: 1.0
-                                type: integer
+                                description: "A percentage, or an object with either `percent` or a label `selector`. With `approval: true`, the step waits for one."
+                                x-kubernetes-preserve-unknown-fields: true
                               maxItems: 20
                               type: array
                           type: object
@@ -7121,6 +7209,12 @@ spec:
                     format: int64
                     minimum: 0.0
                     type: integer
+                  unready:
+                    default: 0
+                    description: The number of objects whose desired set is not ready.
+                    format: int64
+                    minimum: 0.0
+                    type: integer
                 required:
                 - failed
                 - objects
@@ -7172,6 +7266,37 @@ spec:
                   - refusals
                   - time
                   - uid
+                  type: object
+                type: array
+              earlierRevisions:
+                description: >-
+                  The revisions of interrupted rollouts that some objects still run, the newest
+                  first.
+                items:
+                  description: >-
+                    The revision of a rollout that another one has interrupted. Its objects keep it
+                    until a step gives them another.
+                  properties:
+                    added:
+                      description: The uids of its further objects.
+                      items:
+                        type: string
+                      type: array
+                    moduleDigest:
+                      default: ""
+                      description: The digest of its module.
+                      type: string
+                    percent:
+                      default: 0
+                      description: The percentage of the objects that the hashes of their uids select.
+                      format: int64
+                      maximum: 255.0
+                      minimum: 0.0
+                      type: integer
+                    revision:
+                      default: ""
+                      description: The revision. Without a rehearsal, this is the digest of the module.
+                      type: string
                   type: object
                 type: array
               failures:
@@ -7244,13 +7369,6 @@ spec:
                           description: The state of the canary's objects on this host.
                           nullable: true
                           properties:
-                            deferred:
-                              default: 0
-                              description: The number of objects that wait only for the promotion.
-                              format: int64
-                              maximum: 4294967295.0
-                              minimum: 0.0
-                              type: integer
                             example:
                               description: One of those objects, and what it waits for.
                               nullable: true
@@ -7374,6 +7492,12 @@ spec:
                           type: integer
                         objects:
                           description: The number of existing objects.
+                          format: int64
+                          minimum: 0.0
+                          type: integer
+                        unready:
+                          default: 0
+                          description: The number of objects whose desired set is not ready.
                           format: int64
                           minimum: 0.0
                           type: integer
@@ -7785,14 +7909,40 @@ spec:
                     minimum: 0.0
                     nullable: true
                     type: integer
+                  excused:
+                    description: >-
+                      The uids of the objects whose failure was approved. They get the revision at
+                      once, and hold no step.
+                    items:
+                      type: string
+                    type: array
                   from:
                     default: ""
                     description: The revision that it replaces.
                     type: string
+                  heldStep:
+                    description: The number of the step that waits for its own approval.
+                    format: int64
+                    maximum: 255.0
+                    minimum: 0.0
+                    nullable: true
+                    type: integer
                   message:
                     default: ""
                     description: What the rollout does or waits for.
                     type: string
+                  moduleDigest:
+                    description: The digest of its module.
+                    type: string
+                  percent:
+                    description: >-
+                      The percentage of the objects that the hashes of their uids select for the
+                      revision.
+                    format: int64
+                    maximum: 255.0
+                    minimum: 0.0
+                    nullable: true
+                    type: integer
                   rehearsal:
                     description: The result of the rehearsal.
                     nullable: true
@@ -7800,6 +7950,14 @@ spec:
                       broken:
                         default: 0
                         description: The number of objects that fail alike on both revisions.
+                        format: int64
+                        maximum: 4294967295.0
+                        minimum: 0.0
+                        type: integer
+                      denied:
+                        description: >-
+                          The number of objects that fail on the revision that they run, because the
+                          capabilities no longer allow one of its requests.
                         format: int64
                         maximum: 4294967295.0
                         minimum: 0.0
@@ -7818,6 +7976,10 @@ spec:
                               - Create
                               - Unknown
                               - Failure
+                              type: string
+                            error:
+                              description: For a failure, the error of the first example.
+                              nullable: true
                               type: string
                             examples:
                               description: Up to three of the watched objects.
@@ -7838,10 +8000,25 @@ spec:
                               items:
                                 type: string
                               type: array
+                            stays:
+                              description: True if the deleted object only leaves its set, and stays with its data.
+                              type: boolean
                           required:
                           - effect
                           - objects
                           type: object
+                        type: array
+                      failing:
+                        description: The uids of the objects that fail only on the new revision, until it proceeds.
+                        items:
+                          type: string
+                        type: array
+                      first:
+                        description: >-
+                          The uids of an earlier rollout's objects, which the steps take before all
+                          others.
+                        items:
+                          type: string
                         type: array
                       generation:
                         default: 0
@@ -7879,7 +8056,7 @@ spec:
                     description: The new revision. Without a rehearsal, this is the digest of the module.
                     type: string
                   since:
-                    description: The time at which that step began.
+                    description: The time at which the current step began.
                     nullable: true
                     type: string
                   stage:
@@ -7894,6 +8071,13 @@ spec:
                     type: string
                   step:
                     description: The number of the canary's step, from 1.
+                    format: int64
+                    maximum: 255.0
+                    minimum: 0.0
+                    nullable: true
+                    type: integer
+                  steps:
+                    description: The number of steps.
                     format: int64
                     maximum: 255.0
                     minimum: 0.0

@@ -41,6 +41,9 @@ pub struct PlanArgs {
     /// Plan with this module instead of spec.module.
     #[arg(long, value_name = "FILE")]
     module: Option<PathBuf>,
+    /// Send the handlers' reads to outside servers and containers even with -f, --module or --as. Use it only for files that you trust.
+    #[arg(long)]
+    send_reads: bool,
     /// Plan as if you had deleted the named objects.
     #[arg(long, requires = "owners")]
     delete: bool,
@@ -156,6 +159,7 @@ pub fn plan(args: PlanArgs) -> Result<ExitCode> {
         requests.push(PreviewRequest {
             declaration: target.declaration,
             module: module.clone(),
+            sends_reads: args.send_reads,
             limit: args.limit,
             ..PreviewRequest::new(target.configurator, subject)
         });

@@ -4,6 +4,9 @@ const RETRY_MS = 1500;
 // The server sends an event every few seconds, unless it waits for a slow cluster.
 const MAX_SILENCE_MS = 30000;
 
+// The outcome of an action soon stops being the state.
+const OUTCOME_MS = 5000;
+
 const indicator = document.getElementById("connection");
 /** @type {EventSource | undefined} */
 let source;
@@ -107,6 +110,7 @@ function update(node, wanted) {
     node.nodeValue = wanted.nodeValue;
     return;
   }
+  if (wanted.hasAttribute("data-unchanged")) return;
   for (const name of new Set([...node.getAttributeNames(), ...wanted.getAttributeNames()])) {
     const value = wanted.getAttribute(name);
     // The user's own clicks set these two.
@@ -125,6 +129,14 @@ document.addEventListener("click", async ({ target }) => {
   target.setAttribute("data-copied", "");
   setTimeout(() => target.removeAttribute("data-copied"), 2000);
 });
+const address = new URL(location.href);
+if (address.searchParams.has("done")) {
+  address.searchParams.delete("done");
+  setTimeout(() => {
+    history.replaceState(null, "", address);
+    connect();
+  }, OUTCOME_MS);
+}
 document.documentElement.classList.add("scripted");
 document.addEventListener("visibilitychange", connect);
 window.addEventListener("pagehide", disconnect);

@@ -113,10 +113,11 @@ pub(crate) async fn for_configurator(reader: &Reader, configurator: &Configurato
         let summary = (rollout.rehearsal.as_ref())
             .map(|rehearsal| rehearsal.summary())
             .unwrap_or_default();
-        offers.push(offer(
-            Action::Approve,
-            Some(format!("Roll out {}? {summary}.", rollout.revision)),
-        ));
+        let question = match rollout.held_step {
+            Some(step) => format!("Start step {step} of {}?", rollout.revision),
+            None => format!("Roll out {}? {summary}.", rollout.revision),
+        };
+        offers.push(offer(Action::Approve, Some(question)));
     }
     if let Ok((digest, revision)) = control::rollback_target(configurator, None) {
         let parameters = revision

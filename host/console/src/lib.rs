@@ -16,6 +16,7 @@ mod hidden_flows;
 mod live;
 mod mirror;
 mod missing_rules;
+mod object_state;
 mod options;
 mod pages;
 mod problems;

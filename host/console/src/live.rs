@@ -17,6 +17,8 @@ use crate::reader::Reader;
 use crate::route::{Query, Route};
 use crate::server::App;
 
+/// The parameter with which an update leaves out the plan of a member, which would call its handler each time.
+pub(crate) const UPDATE: &str = "update";
 /// The shortest pause between two renderings.
 const MIN_PAUSE: Duration = Duration::from_millis(250);
 /// The longest pause, and the longest wait for a change after it. Durations on the page advance without a change.
@@ -58,11 +60,13 @@ impl OpenPage {
             sleep(pause).await;
             let _ = timeout(MAX_PAUSE, self.changes.changed()).await;
         }
-        if !self.route.is_live() {
-            return None;
-        }
+        let query = match self.route {
+            Route::Member(..) => self.query.with(UPDATE, true),
+            _ if self.route.is_live() => self.query.clone(),
+            _ => return None,
+        };
         let started = Instant::now();
-        let reader = Reader::new(self.app.clone(), self.route.clone(), self.query.clone()).await;
+        let reader = Reader::new(self.app.clone(), self.route.clone(), query).await;
         let page = pages::render(&reader)
             .await
             .unwrap_or_else(|error| layout::failure(&reader, &error));

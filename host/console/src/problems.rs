@@ -1,6 +1,6 @@
 //! Finds what needs a person, in the statuses of Configurators, sets and machines.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -81,6 +81,21 @@ impl Problems {
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = (&Subject, &Finding)> {
         self.0.values().flatten()
+    }
+
+    fn has_failure(&self, subject: &Subject) -> bool {
+        (self.0.iter()).any(|(cause, group)| cause.is_failure() && group.contains_key(subject))
+    }
+
+    /// Counts the failing objects of a Configurator that these problems name, and those that they do not.
+    pub(crate) fn failing(&self, configurator: &Configurator) -> [u64; 2] {
+        let key = configurator.key();
+        let own = (self.iter())
+            .filter(|(it, finding)| it.configurator == key && finding.cause.is_failure());
+        let named = BTreeSet::from_iter(own.filter_map(|(it, _)| it.object.as_ref())).len() as u64;
+        let counts = (configurator.status.as_ref()).and_then(|status| status.counts);
+        let counted = counts.map_or(0, |it| it.failed.saturating_add(it.delayed));
+        [named, counted.saturating_sub(named)]
     }
 
     /// Keeps the problems of the Configurators themselves, and those of the selected objects.
@@ -183,8 +198,7 @@ impl Problems {
             object: Some(owner_of(set)),
         };
         // A rejected member also fails the run of its owner, which says more.
-        let is_explained = (self.0.iter())
-            .any(|(cause, group)| cause.is_failure() && group.contains_key(&subject));
+        let is_explained = self.has_failure(&subject);
         if cause != Cause::MemberNotReady || is_overdue(since, now) && !is_explained {
             let message = match status.state.as_str() {
                 "Progressing" | "Failed" => status.waiting_for.clone(),
@@ -202,7 +216,8 @@ impl Problems {
         }
     }
 
-    pub(crate) fn add_machines(
+    /// Adds what the objects themselves show: their machines, and the failures that the status of the Configurator lacks.
+    pub(crate) fn add_objects(
         &mut self,
         configurator: &ObjectRef,
         objects: &[Arc<Object<Summary>>],
@@ -214,6 +229,20 @@ impl Problems {
                 .flat_map(|summary| &summary.findings)
             {
                 self.add(configurator, Some(object.key.clone()), finding.clone());
+            }
+            let subject = Subject {
+                configurator: configurator.clone(),
+                object: Some(object.key.clone()),
+            };
+            if let Some(own) = (object.condition.as_ref()).filter(|own| own.state.is_failure())
+                && !self.has_failure(&subject)
+            {
+                let finding = Finding {
+                    cause: Cause::Request,
+                    message: own.message.clone(),
+                    since: own.since,
+                };
+                self.add(configurator, subject.object, finding);
             }
         }
     }

@@ -153,7 +153,7 @@ impl Query {
     /// Returns a copy with another value, and without the parameters that belong to one action.
     pub(crate) fn with(&self, name: &str, value: impl ToString) -> Self {
         let mut all = self.0.clone();
-        all.retain(|name, _| !matches!(name.as_str(), "confirm" | "done"));
+        all.retain(|name, _| !matches!(name.as_str(), "confirm" | "seen" | "done"));
         all.insert(name.to_owned(), value.to_string());
         Self(all)
     }

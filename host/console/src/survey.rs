@@ -10,6 +10,7 @@ use futures::future::join_all;
 
 use crate::cause::Cause;
 use crate::problems::Problems;
+use crate::queries::conditions::may_omit_failures;
 use crate::reader::Reader;
 use crate::route::Route;
 use crate::watched::{Object, Summary, Watched};
@@ -29,7 +30,7 @@ impl Survey {
         for (key, configurator) in &reader.configurators {
             problems.add_doubts(key, &reader.doubts(key));
             problems.add_status(configurator, reader.now);
-            listings.push(machines(reader, configurator));
+            listings.push(objects_with_news(reader, configurator));
         }
         let listings = join_all(listings).await;
         let mut troubled = BTreeMap::<ObjectRef, BTreeSet<ObjectRef>>::new();
@@ -51,7 +52,7 @@ impl Survey {
                 }
             }
             if reader.route == Route::Overview {
-                problems.add_machines(key, &objects);
+                problems.add_objects(key, &objects);
             }
         }
         let mut sets = Problems::default();
@@ -125,10 +126,13 @@ pub(crate) fn health(reader: &Reader, configurator: &Configurator) -> (Tone, &'s
 /// The state of a Configurator that reports no problem, but may have no host.
 pub(crate) const UNVERIFIED: &str = "Hosts unknown";
 
-async fn machines(
+/// Lists the objects of a Configurator if they can show more than its status.
+async fn objects_with_news(
     reader: &Reader,
     configurator: &Configurator,
 ) -> Option<Vec<Arc<Object<Summary>>>> {
-    configurator.spec.machine.as_ref()?;
+    let spec = &configurator.spec;
+    let has_more = spec.status_conditions && may_omit_failures(configurator);
+    (spec.machine.is_some() || has_more && reader.route == Route::Overview).then_some(())?;
     Some(Watched::of(reader, configurator).await?.list().await)
 }

@@ -20,6 +20,7 @@ use crate::cause::Finding;
 use crate::hidden_flows::check_with_visible_flows;
 use crate::mirror::{Items, Reduce, Selection};
 use crate::problems::findings_of_machine;
+use crate::queries::conditions::OwnCondition;
 use crate::queries::machines::position_of;
 use crate::reader::Reader;
 use crate::remarks::Remarks;
@@ -41,6 +42,8 @@ pub(crate) struct Object<S> {
     pub created: Option<Timestamp>,
     pub is_deleting: bool,
     pub remarks: Remarks,
+    /// `None` unless the host writes the conditions of the object.
+    pub condition: Option<OwnCondition>,
     /// The state, or the reason why it is unreadable. `None` if the console has found no state.
     pub state: Option<Result<Arc<S>, String>>,
 }
@@ -48,6 +51,22 @@ pub(crate) struct Object<S> {
 impl<S> Object<S> {
     pub(crate) fn readable_state(&self) -> Option<&S> {
         self.state.as_ref()?.as_deref().ok()
+    }
+}
+
+impl Object<State> {
+    /// Returns the object as a list has it.
+    pub(crate) fn summarized(&self) -> Object<Summary> {
+        let summary = |state: Arc<State>| Arc::new(Arc::unwrap_or_clone(state).into());
+        Object {
+            key: self.key.clone(),
+            uid: self.uid.clone(),
+            created: self.created,
+            is_deleting: self.is_deleting,
+            remarks: self.remarks.clone(),
+            condition: self.condition.clone(),
+            state: self.state.clone().map(|state| state.map(summary)),
+        }
     }
 }
 
@@ -215,9 +234,14 @@ impl<'a> Watched<'a> {
             .location()
             .filter(|location| matches!(location, StateLocation::Status { .. }))
             .cloned();
-        selection.variant = format!("{location:?}");
-        let reduce: Reduce<Object<S>> =
-            Arc::new(move |object| Some(reduced(&object, location.as_ref())));
+        let has_conditions = self.configurator.spec.status_conditions;
+        selection.variant = format!("{location:?} {has_conditions}");
+        let reduce: Reduce<Object<S>> = Arc::new(move |object| {
+            Some(Object {
+                condition: OwnCondition::of(&object).filter(|_| has_conditions),
+                ..reduced(&object, location.as_ref())
+            })
+        });
         self.reader.list(selection, reduce).await
     }
 
@@ -266,6 +290,7 @@ fn reduced<S: From<State>>(object: &DynamicObject, location: Option<&StateLocati
             .map(|time| Timestamp::from_millis(time.0.as_millisecond())),
         is_deleting: metadata.deletion_timestamp.is_some(),
         remarks: Remarks::of(&object.data),
+        condition: None,
         state: location.map(|location| {
             read_unverified(location, &object.data).map(|state| Arc::new(S::from(state)))
         }),

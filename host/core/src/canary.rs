@@ -2,6 +2,7 @@
 
 pub mod health;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -67,7 +68,9 @@ pub struct Cohort {
     /// The fraction.
     pub fraction: Fraction,
     /// The uids of the further objects.
-    pub added: Arc<[String]>,
+    pub added: Arc<BTreeSet<String>>,
+    /// The uids of the objects whose failure a person has approved. The canary handles them, but they say nothing about it.
+    pub excused: Arc<BTreeSet<String>>,
     /// A text that tells reports about this canary and these objects from earlier ones.
     pub name: Arc<str>,
     /// The start of the step, if the rollout has stages.
@@ -78,7 +81,7 @@ impl Cohort {
     /// Returns whether the canary handles the object with this uid.
     #[must_use]
     pub fn contains(&self, uid: &str) -> bool {
-        self.fraction.contains(uid) || self.added.iter().any(|added| added == uid)
+        self.added.contains(uid) || self.excused.contains(uid) || self.fraction.contains(uid)
     }
 }
 
@@ -87,6 +90,7 @@ impl From<Fraction> for Cohort {
         Self {
             fraction,
             added: Arc::default(),
+            excused: Arc::default(),
             name: Arc::default(),
             since: None,
         }

@@ -194,6 +194,8 @@ pub struct Queue<R> {
     shards: u16,
     /// The fraction of objects that the canary handles, or `None` without a canary.
     canary: Option<Cohort>,
+    /// The objects that keep the revision of an earlier rollout, for each such revision.
+    earlier: Vec<Cohort>,
     /// The states are boxed, because a sorted listing leaves the nodes of the map half empty.
     objects: BTreeMap<ObjectRef, Box<ObjectState>>,
     open_batches: BTreeMap<Lane, OpenBatch>,
@@ -235,6 +237,7 @@ impl<R> Queue<R> {
             seed,
             shards: 1,
             canary: None,
+            earlier: Vec::new(),
             objects: BTreeMap::new(),
             open_batches: BTreeMap::new(),
             waiting: WaitQueues::default(),

@@ -23,6 +23,7 @@ mod pipeline;
 pub mod policy;
 mod reading;
 mod rollout;
+mod rollout_step;
 mod scope;
 mod secure_random;
 mod sets;
@@ -68,9 +69,10 @@ pub use self::parameters::{ParametersReference, ParametersSourceSpec};
 pub use self::pipeline::PipelineStepSpec;
 pub use self::reading::parse;
 pub use self::rollout::{
-    CanarySpec, CohortStatus, EffectSpec, EffectStatus, RehearsalStatus, RehearseSpec, RolloutSpec,
-    RolloutStatus, StageStatus,
+    CanarySpec, CohortStatus, EarlierRevisionStatus, EffectSpec, EffectStatus, RehearsalStatus,
+    RehearseSpec, RolloutSpec, RolloutStatus, StageStatus,
 };
+pub use self::rollout_step::StepSpec;
 pub use self::scope::{get, is_configurator, key_of, kind_of, read, segment_of};
 pub use self::secure_random::{SecureRandomSpec, SecureRandomStatus};
 pub use self::sets::{SetsSpec, UndoSpec};

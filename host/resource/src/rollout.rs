@@ -5,6 +5,8 @@ use kube::core::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::rollout_step::StepSpec;
+
 /// The rollout strategy for a new module: all objects at once, or some objects first.
 #[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
@@ -43,14 +45,18 @@ impl RolloutSpec {
                 .is_some_and(|canary| !canary.steps.is_empty())
     }
 
-    /// Returns the percentage of each step.
+    /// Returns the steps. With stages, the last one has all objects.
     #[must_use]
-    pub fn steps(&self) -> &[u8] {
-        match &self.canary {
-            None => &[],
-            Some(canary) if canary.steps.is_empty() => std::slice::from_ref(&canary.percent),
-            Some(canary) => &canary.steps,
+    pub fn steps(&self) -> Vec<StepSpec> {
+        let mut steps = match &self.canary {
+            None => Vec::new(),
+            Some(canary) if canary.steps.is_empty() => vec![canary.percent.into()],
+            Some(canary) => canary.steps.clone(),
+        };
+        if self.is_staged() && steps.last().is_none_or(|last| last.percent != Some(100)) {
+            steps.push(100.into());
         }
+        steps
     }
 }
 
@@ -63,10 +69,10 @@ pub struct CanarySpec {
     #[serde(default = "default_canary_percent")]
     #[schemars(range(min = 1, max = 99))]
     pub percent: u8,
-    /// Rising percentages, which replace `percent`. Each step lasts for `duration`, and until the sets of its objects are ready.
+    /// The steps, which replace `percent`. The last one is always 100. Each lasts for `duration`, and until its objects are ready.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schemars(length(max = 20), inner(range(min = 1, max = 100)))]
-    pub steps: Vec<u8>,
+    #[schemars(length(max = 20))]
+    pub steps: Vec<StepSpec>,
     /// The minimum time before the host promotes the canary.
     #[serde(default = "default_canary_duration")]
     #[serde(deserialize_with = "crate::duration::required")]
@@ -117,13 +123,13 @@ impl Default for RehearseSpec {
 pub enum EffectSpec {
     /// It deletes something.
     Delete,
-    /// It replaces the Pods of a workload.
+    /// It replaces or ends the Pods of a workload.
     Restart,
     /// It changes something else.
     Update,
     /// It creates something.
     Create,
-    /// Its plan ends early, for example at an endpoint or a command.
+    /// Its plan ends early, or depends on what only the cluster can tell.
     Unknown,
     /// Its run fails.
     Failure,
@@ -135,6 +141,9 @@ pub enum EffectSpec {
 pub struct RolloutStatus {
     /// The new revision. Without a rehearsal, this is the digest of the module.
     pub revision: String,
+    /// The digest of its module.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub module_digest: String,
     /// The revision that it replaces.
     pub from: String,
     /// The value of `spec.module.rollout.attempt`.
@@ -145,7 +154,16 @@ pub struct RolloutStatus {
     /// The number of the canary's step, from 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub step: Option<u8>,
-    /// The time at which that step began.
+    /// The number of steps.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub steps: Option<u8>,
+    /// The number of the step that waits for its own approval.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub held_step: Option<u8>,
+    /// The percentage of the objects that the hashes of their uids select for the revision.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub percent: Option<u8>,
+    /// The time at which the current step began.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since: Option<String>,
     /// What the rollout does or waits for.
@@ -156,6 +174,24 @@ pub struct RolloutStatus {
     /// The uids of the objects that the canary handles beyond its percentage.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub added: Vec<String>,
+    /// The uids of the objects whose failure was approved. They get the revision at once, and hold no step.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub excused: Vec<String>,
+}
+
+/// The revision of a rollout that another one has interrupted. Its objects keep it until a step gives them another.
+#[derive(Serialize, Deserialize, JsonSchema, Clone, Debug, Default, PartialEq, Eq)]
+#[serde(rename_all = "camelCase", default)]
+pub struct EarlierRevisionStatus {
+    /// The revision. Without a rehearsal, this is the digest of the module.
+    pub revision: String,
+    /// The digest of its module.
+    pub module_digest: String,
+    /// The percentage of the objects that the hashes of their uids select.
+    pub percent: u8,
+    /// The uids of its further objects.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub added: Vec<String>,
 }
 
 /// The stage of a rollout.
@@ -164,13 +200,13 @@ pub enum StageStatus {
     /// The hosts plan the revision.
     #[default]
     Rehearsing,
-    /// The revision waits for its approval.
+    /// The revision, or its next step, waits for an approval.
     Held,
     /// The revision handles some of the objects.
     Canary,
     /// The time of a step has passed, and an object is not ready.
     Halted,
-    /// The revision handles all objects.
+    /// The revision handles all objects, and they have become ready.
     Promoted,
 }
 
@@ -188,12 +224,21 @@ pub struct RehearsalStatus {
     pub unchanged: u32,
     /// The number of objects that fail alike on both revisions.
     pub broken: u32,
+    /// The number of objects that fail on the revision that they run, because the capabilities no longer allow one of its requests.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub denied: u32,
     /// The effects, the gravest first. An object can have several.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub effects: Vec<EffectStatus>,
     /// The uids of changed objects. Each step of the canary takes one more of them, and the rest replace those that are deleted.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub witnesses: Vec<String>,
+    /// The uids of an earlier rollout's objects, which the steps take before all others.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub first: Vec<String>,
+    /// The uids of the objects that fail only on the new revision, until it proceeds.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub failing: Vec<String>,
 }
 
 /// The objects on which a new revision has one effect.
@@ -205,8 +250,14 @@ pub struct EffectStatus {
     /// The kind of what is written, or the kind of fault.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub kind: String,
+    /// True if the deleted object only leaves its set, and stays with its data.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub stays: bool,
     /// The number of watched objects.
     pub objects: u32,
+    /// For a failure, the error of the first example.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub error: Option<String>,
     /// Up to three of the changed paths.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paths: Vec<String>,
@@ -233,8 +284,6 @@ pub struct CohortStatus {
     /// One of those objects, and what it waits for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub example: Option<String>,
-    /// The number of objects that wait only for the promotion.
-    pub deferred: u32,
     /// The uid of an object that the canary could add.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spare: Option<String>,
@@ -243,15 +292,24 @@ pub struct CohortStatus {
 }
 
 impl RolloutStatus {
-    /// Returns the value of `approved` for this rollout. It names both revisions, and the kinds and numbers of the rehearsed deletions.
+    /// Returns the value of `approved` for what this rollout waits for: its [upgrade](Self::upgrade), and perhaps a step.
     #[must_use]
     pub fn approval(&self) -> String {
+        match self.held_step {
+            Some(step) => format!("{}/{step}", self.upgrade()),
+            None => self.upgrade(),
+        }
+    }
+
+    /// Returns a text that names both revisions, and the kinds and numbers of the rehearsed deletions.
+    #[must_use]
+    pub fn upgrade(&self) -> String {
         let effects = self
             .rehearsal
             .iter()
             .flat_map(|rehearsal| &rehearsal.effects);
         let deletions = effects.filter(|group| group.effect == EffectSpec::Delete);
-        let deletions = Vec::from_iter(deletions.map(EffectStatus::phrase));
+        let deletions = Vec::from_iter(deletions.map(EffectStatus::count));
         let mut approval = format!("{}..{}", self.from, self.revision);
         if !deletions.is_empty() {
             approval.push('-');
@@ -285,6 +343,9 @@ impl RehearsalStatus {
     #[must_use]
     pub fn summary(&self) -> String {
         let phrases = self.phrases().into_iter().map(|(phrase, effect)| {
+            if let Some(error) = effect.and_then(|effect| effect.error.as_ref()) {
+                return format!("{phrase} ({error})");
+            }
             match effect.map(|effect| effect.paths.as_slice()) {
                 None | Some([]) => phrase,
                 Some([path]) => format!("{phrase} ({path})"),
@@ -297,6 +358,13 @@ impl RehearsalStatus {
 
 impl EffectStatus {
     fn phrase(&self) -> String {
+        match self.stays {
+            true => format!("{} (it stays, outside its set)", self.count()),
+            false => self.count(),
+        }
+    }
+
+    fn count(&self) -> String {
         let Self { objects, kind, .. } = self;
         let s = if *objects == 1 { "s" } else { "" };
         let article = if kind.starts_with(['A', 'E', 'I', 'O', 'U']) {
@@ -313,6 +381,10 @@ impl EffectStatus {
             EffectSpec::Failure => format!("{objects} fail{s} with {kind}"),
         }
     }
+}
+
+const fn is_zero(count: &u32) -> bool {
+    *count == 0
 }
 
 fn default_hold_on() -> Vec<EffectSpec> {

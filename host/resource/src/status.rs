@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::cause::Cause;
-use crate::rollout::{CohortStatus, RolloutStatus};
+use crate::rollout::{CohortStatus, EarlierRevisionStatus, RolloutStatus};
 use crate::secure_random::SecureRandomStatus;
 
 /// The state of a Configurator, as its hosts report it.
@@ -36,6 +36,9 @@ pub struct ConfiguratorStatus {
     /// The rollout in progress, or the last one. A canary without steps or a rehearsal has it only if the hosts have added an object.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rollout: Option<Box<RolloutStatus>>,
+    /// The revisions of interrupted rollouts that some objects still run, the newest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub earlier_revisions: Vec<EarlierRevisionStatus>,
     /// The secure random numbers that handlers get. `Mixed` means that the modules of a pipeline or of a canary differ.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secure_random: Option<SecureRandomStatus>,
@@ -246,6 +249,9 @@ pub struct CountsStatus {
     /// objects without limit.
     #[serde(default)]
     pub delayed: u64,
+    /// The number of objects whose desired set is not ready.
+    #[serde(default)]
+    pub unready: u64,
 }
 
 /// An object that failed.

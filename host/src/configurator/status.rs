@@ -65,6 +65,8 @@ pub struct ObservedState {
     pub previous_revision: Option<String>,
     /// The rollout in progress, or the last one.
     pub rollout: Option<Box<RolloutStatus>>,
+    /// The revisions of interrupted rollouts that objects still run.
+    pub earlier_revisions: Vec<configurator_resource::EarlierRevisionStatus>,
     /// True if the running generation has a rehearsal or steps.
     pub has_stages: bool,
     /// The reason and the message, while the stable module does not have both its own and the declared parameters.
@@ -230,6 +232,7 @@ pub fn status_of(
         revision: state.revision.clone(),
         previous_revision: state.previous_revision.clone(),
         rollout: state.rollout.clone(),
+        earlier_revisions: state.earlier_revisions.clone(),
         secure_random: state.secure_random,
         canary: state.canary.clone(),
         rolled_back: state.rolled_back.clone(),
@@ -297,11 +300,13 @@ fn counts(state: &ObservedState, others: &[HostStatus]) -> CountsStatus {
         objects: local.objects as u64,
         failed: local.failed as u64,
         delayed: local.delayed as u64,
+        unready: state.report.unready_sets as u64,
     };
     for other in others {
         counts.objects = counts.objects.saturating_add(other.counts.objects);
         counts.failed = counts.failed.saturating_add(other.counts.failed);
         counts.delayed = counts.delayed.saturating_add(other.counts.delayed);
+        counts.unready = counts.unready.saturating_add(other.counts.unready);
     }
     counts
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use configurator_core::request::ObjectRef;
 use configurator_resource::flow::{ClusterFlow, Flow};
 use configurator_resource::key_of;
-use configurator_resource::{ClusterConfigurator, Configurator, HostStatus, RolloutStatus, Stored};
+use configurator_resource::{ClusterConfigurator, Configurator, HostStatus, Stored};
 use configurator_tasks::Tasks;
 use futures::future::{BoxFuture, Fuse, FusedFuture as _};
 use futures::{FutureExt as _, StreamExt};
@@ -24,6 +24,7 @@ use crate::deletion::holders::KINDS_ANNOTATION;
 use crate::deletion::sweep::sweep;
 use crate::host_context::HostContext;
 use crate::rollout::canary::{ROLLBACK_ANNOTATION, ROLLBACK_REVISION_ANNOTATION};
+use crate::rollout::earlier::StoredStages;
 use crate::shards::changed;
 use crate::telemetry::report::{HostReport, Reporter};
 use crate::watching::informers::updates::{self, Update};
@@ -35,7 +36,7 @@ struct RunningReconciler {
     uid: String,
     desired: watch::Sender<Arc<Configurator>>,
     hosts: watch::Sender<Vec<HostStatus>>,
-    rollout: watch::Sender<Option<Box<RolloutStatus>>>,
+    rollout: watch::Sender<StoredStages>,
     reporter: Reporter,
     leaving: CancellationToken,
     handle: ReconcilerHandle,
@@ -317,7 +318,7 @@ impl Supervisor {
             .as_ref()
             .map(|status| status.hosts.clone())
             .unwrap_or_default();
-        let rollout = (resource.status.as_ref()).and_then(|status| status.rollout.clone());
+        let rollout = StoredStages::of(resource.status.as_ref());
         match self.running.get(&key) {
             Some(running) if running.uid == uid => {
                 running.rollout.send_replace(rollout);

@@ -1,7 +1,8 @@
 //! Checks `spec.module` and `spec.modules`.
 
 use configurator_core::configurator::Configurator;
-use configurator_resource::{ConfiguratorSpec, DeclaredModule, LanguageSpec, SourceSpec};
+use configurator_resource::{ConfiguratorSpec, DeclaredModule, LanguageSpec, SourceSpec, StepSpec};
+use kube::core::Selector;
 
 use super::{DeclarationError, invalid_field};
 
@@ -98,15 +99,35 @@ fn check_source(module: DeclaredModule<'_>) -> Result<(), DeclarationError> {
             "only spec.module can have a canary or a rehearsal",
         ));
     }
-    if !spec.rollout.steps().is_sorted_by(|step, next| step < next) {
-        return Err(invalid_field(
-            &format!("{path}.rollout.canary.steps"),
-            "each percentage must be larger than the one before, such as [10, 50]",
-        ));
-    }
+    check_steps(
+        &format!("{path}.rollout.canary.steps"),
+        &spec.rollout.steps(),
+    )?;
     spec.source
         .iter()
         .try_for_each(|source| check_source_code(&path, source))
+}
+
+fn check_steps(path: &str, steps: &[StepSpec]) -> Result<(), DeclarationError> {
+    for (index, step) in steps.iter().enumerate() {
+        let problem = match (step.percent, step.selector.clone().map(Selector::try_from)) {
+            (Some(1..=100), None) => continue,
+            (Some(_), None) => "a percentage must be between 1 and 100".to_owned(),
+            (None, Some(Ok(selector))) if !selector.selects_all() => continue,
+            (None, Some(Ok(_))) => "the selector needs matchLabels or matchExpressions".to_owned(),
+            (None, Some(Err(error))) => format!("the selector is invalid: {error}"),
+            _ => "set exactly one of percent and selector".to_owned(),
+        };
+        return Err(invalid_field(&format!("{path}[{index}]"), &problem));
+    }
+    let percentages = steps.iter().filter_map(|step| step.percent);
+    match percentages.is_sorted_by(|step, next| step < next) {
+        true => Ok(()),
+        false => Err(invalid_field(
+            path,
+            "each percentage must be larger than the one before, such as [10, 50], and no step can follow 100",
+        )),
+    }
 }
 
 fn check_source_code(path: &str, source: &SourceSpec) -> Result<(), DeclarationError> {

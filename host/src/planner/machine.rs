@@ -94,7 +94,7 @@ pub(super) async fn preview(
 
 impl MachinePreview<'_> {
     async fn run(mut self) -> Result<(), StopReason> {
-        let now = self.runner.now;
+        let now = self.runner.now();
         let observed = Event::Observed {
             is_changed: self.owner.event == WatchEvent::Modified,
             is_canceled: is_marked_cancelled(self.owner.object.get("metadata")),
@@ -210,7 +210,7 @@ impl MachinePreview<'_> {
             &self.state.phase,
             entry,
             results,
-            self.runner.now,
+            self.runner.now(),
         );
         self.runner.drive(&mut run, step, self.owner).await?;
         run.take_entry_result()

@@ -32,6 +32,8 @@ pub(crate) struct PreviewConfigurator {
     pub(crate) module: RunModule,
     /// True if some watched objects may use a canary or a pinned module instead.
     pub(crate) has_other_module: bool,
+    /// True if the plans send what the handlers declare as reads of outside servers and containers.
+    pub(crate) sends_reads: bool,
     /// The secret parameters of the stored declaration, which the objects may still contain.
     pub(crate) replaced_secrets: Vec<Document>,
     /// The watched kind.

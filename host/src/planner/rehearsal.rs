@@ -6,9 +6,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_cluster::impersonation::acting_as;
+use configurator_core::canary::Cohort;
 use configurator_core::document::Document;
 use configurator_core::handler::WatchEvent;
-use configurator_core::rollout::rehearsal::{Effect, End, Finding, Plan, Summary};
+use configurator_core::rollout::rehearsal::{Effect, End, Finding, Plan, Running, Summary};
 use configurator_core::run::RunMember;
 use configurator_resource::{EffectSpec, EffectStatus, RehearsalStatus};
 use futures::{StreamExt as _, stream};
@@ -17,8 +18,9 @@ use kube::Client;
 use super::owners::{Owner, OwnerFinder};
 use super::runner::{Clients, Runner};
 use super::{PreviewConfigurator, PreviewError};
-use crate::effects::dry_run::snapshot_client;
+use crate::effects::dry_run::{Answers, snapshot_client};
 use crate::host_context::HostContext;
+use crate::rollout::stages::MAX_UIDS;
 
 /// The number of objects that the host plans concurrently. Each sends one request at a time.
 const CONCURRENCY: usize = 4;
@@ -39,6 +41,8 @@ const MAX_PATH: usize = 200;
 pub(crate) struct Rehearsal {
     host: Arc<HostContext>,
     stable: PreviewConfigurator,
+    /// The revisions of earlier rollouts, each with the objects that run it.
+    earlier: Vec<(Cohort, PreviewConfigurator)>,
     account: Client,
     discovery: Client,
 }
@@ -50,6 +54,36 @@ impl Rehearsal {
             discovery: snapshot_client(&host.client),
             host,
             stable,
+            earlier: Vec::new(),
+        }
+    }
+
+    /// Compares these objects with their own revisions instead of the stable one.
+    pub(crate) fn beside(self, earlier: Vec<(Cohort, PreviewConfigurator)>) -> Self {
+        Self { earlier, ..self }
+    }
+
+    fn finder<'a>(&'a self, loaded: &'a PreviewConfigurator) -> OwnerFinder<'a> {
+        OwnerFinder {
+            loaded,
+            client: &self.account,
+            now: self.host.clock.now(),
+            is_restarted: false,
+        }
+    }
+
+    /// Returns the uids of the objects that the stable revision's selectors have.
+    pub(crate) async fn uids(&self) -> Result<Vec<String>, PreviewError> {
+        let uid = |owner: Owner| Some(owner.uid().to_owned());
+        self.finder(&self.stable).list_all(MAX_UIDS, uid).await
+    }
+
+    /// Returns the revision that an object runs.
+    fn running(&self, uid: &str) -> (&PreviewConfigurator, Running) {
+        match self.earlier.iter().find(|(cohort, _)| cohort.contains(uid)) {
+            None => (&self.stable, Running::Stable),
+            Some((cohort, own)) if cohort.added.contains(uid) => (own, Running::EarlierByName),
+            Some((_, own)) => (own, Running::Earlier),
         }
     }
 
@@ -59,12 +93,7 @@ impl Rehearsal {
         new: &PreviewConfigurator,
         steps: usize,
     ) -> Result<RehearsalStatus, PreviewError> {
-        let finder = OwnerFinder {
-            loaded: new,
-            client: &self.account,
-            now: self.host.clock.now(),
-            is_restarted: false,
-        };
+        let finder = self.finder(new);
         // Text is much smaller than a tree.
         let as_text = |owner: Owner| {
             let is_live = owner
@@ -93,7 +122,7 @@ impl Rehearsal {
         let (mut findings, mut summary) =
             (findings.buffer_unordered(CONCURRENCY), Summary::default());
         while let Some((name, uid, finding)) = findings.next().await {
-            summary.add(&name, &uid, finding);
+            summary.add((&name, &uid), self.running(&uid).1, finding);
         }
         Ok(RehearsalStatus {
             generation: new.configurator.generation,
@@ -115,7 +144,7 @@ impl Rehearsal {
     async fn compare(&self, new: &PreviewConfigurator, owner: &Owner) -> Finding {
         let mut delays = RETRY_DELAYS.into_iter();
         loop {
-            let [stable, new] = self.plan([&self.stable, new], owner).await;
+            let [stable, new] = self.plan([self.running(owner.uid()).0, new], owner).await;
             match delays
                 .next()
                 .filter(|_| [&stable.end, &new.end].contains(&&End::Outage))
@@ -135,6 +164,7 @@ impl Rehearsal {
             account: snapshot_client(&self.account),
             host: snapshot_client(&self.host.client),
             discovery: self.discovery.clone(),
+            answers: Answers::default(),
         };
         let (now, mut plans) = (self.host.clock.now(), revisions.map(|_| lost()));
         for (plan, revision) in plans.iter_mut().zip(revisions) {
@@ -160,8 +190,8 @@ fn status_of(summary: &Summary, steps: usize) -> RehearsalStatus {
     let effects = summary
         .groups()
         .into_iter()
-        .map(|(effect, kind, group)| EffectStatus {
-            effect: match effect {
+        .map(|(topic, group)| EffectStatus {
+            effect: match topic.effect {
                 Effect::Delete => EffectSpec::Delete,
                 Effect::Restart => EffectSpec::Restart,
                 Effect::Update => EffectSpec::Update,
@@ -169,9 +199,11 @@ fn status_of(summary: &Summary, steps: usize) -> RehearsalStatus {
                 Effect::Unknown => EffectSpec::Unknown,
                 Effect::Failure => EffectSpec::Failure,
             },
-            kind: kind.to_owned(),
+            kind: topic.kind.clone(),
+            stays: topic.stays,
+            error: group.error.clone(),
             objects: group.objects,
-            paths: (group.paths.iter())
+            paths: (group.paths())
                 .map(|path| path.chars().take(MAX_PATH).collect())
                 .collect(),
             examples: group.examples.iter().cloned().collect(),
@@ -180,7 +212,10 @@ fn status_of(summary: &Summary, steps: usize) -> RehearsalStatus {
         objects: summary.objects,
         unchanged: summary.unchanged,
         broken: summary.broken,
+        denied: summary.denied,
         effects: effects.collect(),
+        first: summary.first().take(MAX_UIDS).map(str::to_owned).collect(),
+        failing: summary.failing.iter().take(MAX_UIDS).cloned().collect(),
         witnesses: summary
             .witnesses()
             .take(steps + RESERVE * steps.min(1))

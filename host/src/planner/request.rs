@@ -22,6 +22,10 @@ pub struct PreviewRequest {
     /// A component that replaces `spec.module`. It is exempt from the policy for sources and signatures.
     #[serde(skip)]
     pub module: Option<Vec<u8>>,
+    /// True to send the handlers' reads to outside servers and containers even if the request has a declaration, a module, manifests or a
+    /// user. Any other request sends them anyway.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub sends_reads: bool,
     /// The owners.
     pub subject: Subject,
     /// The user whose permissions Kubernetes checks. `None` means the Configurator's ServiceAccount, or else the host.
@@ -66,6 +70,7 @@ impl PreviewRequest {
             configurator,
             declaration: None,
             module: None,
+            sends_reads: false,
             subject,
             user: None,
             groups: Vec::new(),

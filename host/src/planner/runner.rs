@@ -2,6 +2,7 @@
 //!
 //! An *owner* is a watched object whose run the preview simulates. A *sink* is the part of the host that executes requests.
 
+mod further;
 mod steps;
 
 use std::sync::Arc;
@@ -16,14 +17,17 @@ use configurator_core::rollout::rehearsal::{End, Plan};
 use configurator_core::run::{Call, Chain, Run, RunMember, RunStart, Step};
 use configurator_core::time::Timestamp;
 use configurator_guest::log::no_log;
-use configurator_sinks::Sinks;
+use configurator_guest::module::Module;
 use configurator_sinks::configstore::ConfigstoreSink;
 use configurator_sinks::secretstore::SecretstoreSink;
+use configurator_sinks::{Sink, Sinks};
 use configurator_tasks::Tasks;
 use kube::Client;
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
+use self::further::Sight;
 use self::steps::PreviewRun;
 use super::PreviewConfigurator;
 use super::owners::{Origin, Owner};
@@ -31,14 +35,16 @@ use super::{Approximation, ChangeAction, OwnerPreview, machine};
 use crate::deletion::finalizer::finalizer_name;
 use crate::effects::declarative::DeclarativeRequests;
 use crate::effects::dry_run::{
-    AttributingSink, ConfigOverlay, DryRunKubernetes, Journal, SecretOverlay, Target, UnsentSink,
-    diff, dry_run_client,
+    Answers, AttributingSink, ConfigOverlay, DryRunKubernetes, Journal, OutsideSink, SecretOverlay,
+    Target, UnsentSink, diff, dry_run_client,
 };
 use crate::effects::executor::Executor;
+use crate::effects::phrases::FIELD_CONFLICT;
 use crate::host_context::HostContext;
 use crate::records::identity::Origins;
 use crate::records::seal::HostKey;
 use crate::restore::Detector;
+use crate::rollout::tally::shortened;
 use crate::run::steps::run_steps;
 use crate::sets::{InventoryStore, ServedKinds, Sets, Stores};
 use crate::telemetry::events::{AttributedEvent, Publisher};
@@ -60,7 +66,10 @@ pub(crate) struct Runner<'a> {
     metrics: Arc<Metrics>,
     publisher: Publisher,
     /// The time that the handlers see.
-    pub(super) now: Timestamp,
+    now: Mutex<Timestamp>,
+    started_at: Timestamp,
+    /// What the handlers of the current run have seen and left.
+    sight: Mutex<Sight>,
     _events: mpsc::Receiver<AttributedEvent>,
 }
 
@@ -72,6 +81,7 @@ pub(crate) struct Clients {
     pub(super) host: Client,
     /// Looks up kinds.
     pub(super) discovery: Client,
+    pub(super) answers: Answers,
 }
 
 impl Clients {
@@ -80,6 +90,7 @@ impl Clients {
             account: account.clone(),
             host: host.client.clone(),
             discovery: host.client.clone(),
+            answers: Answers::default(),
         }
     }
 }
@@ -118,9 +129,22 @@ impl<'a> Runner<'a> {
         let secrets = Arc::new(SecretOverlay::new(
             host.stores.secret_store.clone(),
             journal.clone(),
+            is_chart(loaded),
         ));
+        let real = host.requests.executor.sinks();
+        let with_reads = |real: &Arc<dyn Sink>, dry: Arc<dyn Sink>| {
+            Arc::new(OutsideSink {
+                real: loaded.sends_reads.then(|| real.clone()),
+                dry,
+                answers: clients.answers.clone(),
+                journal: journal.clone(),
+                declarative: host.requests.declarative.clone(),
+                clock: host.clock.clone(),
+                retry: configurator.retry,
+            })
+        };
         let sinks = Sinks {
-            kubernetes: kubernetes.clone(),
+            kubernetes: with_reads(&real.kubernetes, kubernetes.clone()),
             configstore: Arc::new(
                 ConfigstoreSink::new(config.clone()).partitions(host.stores.partitions.clone()),
             ),
@@ -128,7 +152,7 @@ impl<'a> Runner<'a> {
                 SecretstoreSink::new(secrets.clone(), host.stores.secret_generator.clone())
                     .partitions(host.stores.partitions.clone()),
             ),
-            http: Arc::new(UnsentSink(journal.clone())),
+            http: with_reads(&real.http, Arc::new(UnsentSink(journal.clone()))),
             extension: Arc::new(UnsentSink(journal.clone())),
         };
         let sinks = host
@@ -186,10 +210,16 @@ impl<'a> Runner<'a> {
             kubernetes,
             metrics,
             publisher,
-            now,
+            now: now.into(),
+            started_at: now,
+            sight: Mutex::default(),
             _events: events,
             origins,
         }
+    }
+
+    pub(super) fn now(&self) -> Timestamp {
+        *self.now.lock()
     }
 
     pub(crate) async fn run(&self, owner: &Owner) -> OwnerPreview {
@@ -219,22 +249,21 @@ impl<'a> Runner<'a> {
 
     /// Plans an owner for a comparison with another revision.
     pub(super) async fn rehearse(&self, owner: &Owner) -> Plan {
-        self.journal
-            .take_plan(match Box::pin(self.try_run(owner)).await {
-                Ok(()) => End::Complete,
-                Err(StopReason::Stopped | StopReason::Impossible(_)) => End::Incomplete,
-                Err(StopReason::Failed(failure, _)) if failure.fault.kind.is_outage() => {
-                    End::Outage
-                }
-                Err(StopReason::Failed(failure, _)) => End::Failed {
-                    kind: failure.fault.kind.name(),
-                    // The error of a handler has line numbers, which any edit moves.
-                    signature: match failure.request_name.as_str() {
-                        "" => String::new(),
-                        name => format!("{name} {}", failure.fault.message),
-                    },
+        let end = match Box::pin(self.try_run(owner)).await {
+            Ok(()) => End::Complete,
+            Err(StopReason::Stopped | StopReason::Impossible(_)) => End::Incomplete,
+            Err(StopReason::Failed(failure, _)) if is_passing(&failure.fault) => End::Outage,
+            Err(StopReason::Failed(failure, _)) => End::Failed {
+                kind: failure.fault.kind.name(),
+                // The error of a handler has line numbers, which any edit moves.
+                signature: match failure.request_name.as_str() {
+                    "" => String::new(),
+                    name => format!("{name} {}", failure.fault.message),
                 },
-            })
+                message: shortened(&self.journal.redactor().redact(&failure.fault.message)),
+            },
+        };
+        self.journal.take_plan(end)
     }
 
     async fn try_run(&self, owner: &Owner) -> Result<(), StopReason> {
@@ -281,12 +310,19 @@ impl<'a> Runner<'a> {
         if start.chain == Chain::Phases && configurator.machine.is_some() {
             return machine::preview(self, owner, start).await;
         }
-        let (mut run, step) = Run::start(start, self.now);
-        self.drive(&mut run, step, owner).await?;
-        if run.requeue_at().is_some() {
-            self.journal
-                .note("the handlers ask for another run, which may make more changes");
+        let is_final = start.chain == Chain::Deletion || is_chart(self.loaded);
+        let mark = self.journal.begin_run();
+        self.run_chain(start, owner).await?;
+        match is_final {
+            true => Ok(()),
+            false => Box::pin(self.run_further(owner, mark)).await,
         }
+    }
+
+    async fn run_chain(&self, start: RunStart, owner: &Owner) -> Result<(), StopReason> {
+        let (mut run, step) = Run::start(start, self.now());
+        self.drive(&mut run, step, owner).await?;
+        self.sight.lock().requeue_at = run.requeue_at();
         Ok(())
     }
 
@@ -379,6 +415,7 @@ impl<'a> Runner<'a> {
             ));
             return Err(StopReason::Stopped);
         }
+        self.sight.lock().note(&call.input);
         if !self.journal.is_empty() {
             self.journal.approximate_from_now(Approximation::LaterPhase);
         }
@@ -429,12 +466,17 @@ impl<'a> Runner<'a> {
                 values => !values.into_iter().flatten().all(Value::is_null),
             },
         );
-        if !fields.is_empty() {
+        let is_shown = {
+            let mut sight = self.sight.lock();
+            sight.status = (!fields.is_empty()).then_some(after);
+            sight.status.is_some() && !sight.is_further
+        };
+        if is_shown {
             let object = format!("the status of {}", owner.key());
             let recording = async {
                 self.journal.record(
                     ChangeAction::Update,
-                    (Target::Other("status"), object),
+                    (Target::Bookkeeping, object),
                     (fields, None),
                     Some(Approximation::Status),
                 )
@@ -444,6 +486,17 @@ impl<'a> Runner<'a> {
                 .await;
         }
     }
+}
+
+/// A chart returns its whole release at once, so it needs no further run.
+fn is_chart(loaded: &PreviewConfigurator) -> bool {
+    (loaded.module.get::<Module>()).is_some_and(|module| module.chart().is_some())
+}
+
+/// Returns whether another plan may get past a fault: an outage, or a write that has met a newer version of its object.
+fn is_passing(fault: &Fault) -> bool {
+    fault.kind.is_outage()
+        || fault.kind == FaultKind::ResourceConflict && !fault.message.contains(FIELD_CONFLICT)
 }
 
 /// Reports a failure, together with every other permission that the same plan lacks.

@@ -95,12 +95,16 @@ async fn preview(
 ) -> Result<Preview, PreviewError> {
     let (declared, stored) = declaration(&host.client, &request).await?;
     let shows_rollout = matches!(request.subject, Subject::All | Subject::Stored(_));
+    let is_supplied = request.declaration.is_some()
+        || request.module.is_some()
+        || request.user.is_some()
+        || matches!(request.subject, Subject::Applied(_));
     let manifests = match &mut request.subject {
         Subject::Applied(manifests) => manifests,
         _ => &mut Vec::new(),
     };
     let given = manifests.len();
-    let loaded = load(
+    let mut loaded = load(
         host,
         &declared,
         &stored,
@@ -109,6 +113,7 @@ async fn preview(
     )
     .await
     .map_err(|refusal| PreviewError::Invalid(refusal.message))?;
+    loaded.sends_reads = request.sends_reads || !is_supplied;
     if given > 0 && manifests.is_empty() {
         request.subject = Subject::All;
     }

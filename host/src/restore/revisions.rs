@@ -38,7 +38,8 @@ impl Restore<'_> {
         let seen_spec = record.seen_spec.replace(spec_digest(&spec));
         if let Some(revision) = &mut record.revision {
             let unseen = (seen_spec != record.seen_spec).then_some(Doubt::UnseenSpec);
-            let canary = revision.canary.as_ref().map(|_| Doubt::Canary);
+            let has_canary = revision.canary.is_some() || !revision.earlier.is_empty();
+            let canary = has_canary.then_some(Doubt::Canary);
             revision.doubt = unseen
                 .or(revision.doubt)
                 .or(canary)

@@ -2,14 +2,20 @@
 
 use std::sync::Arc;
 
+use configurator_cluster::objects;
 use configurator_core::canary::{CanaryPolicy, CanaryProgress, Fraction, RunCounts};
+use configurator_core::count::counted;
 use configurator_core::queue::CanaryObjects;
+use configurator_core::rollout::stage::{Census, Evidence, Goal, Spare};
 use configurator_core::time::Timestamp;
 use configurator_guest::module::Module;
 use configurator_resource::{
-    CanaryStatus, Configurator, HostCanaryStatus, HostStatus, RolledBackStatus,
+    CanaryStatus, Configurator, HostCanaryStatus, HostStatus, RolledBackStatus, kind_of,
 };
-use kube::ResourceExt as _;
+use kube::{Client, ResourceExt as _};
+use serde_json::{Value, json};
+
+use super::version::Identity;
 
 /// The annotation that holds the digest of the module that `configurator rollback` restored. That module takes over all objects at once,
 /// regardless of `spec.module.rollout`.
@@ -34,6 +40,36 @@ pub(crate) fn is_rollback(resource: &Configurator) -> bool {
     requested.is_some() && requested == resource.spec.module.digest.as_ref()
 }
 
+/// Removes the annotations of a rollback whose pin has gone, so that a return to its module is an ordinary revision.
+pub(crate) async fn end_rollback(client: &Client, resource: &Configurator) {
+    let requested = resource.annotations().get(ROLLBACK_ANNOTATION);
+    let Some(requested) = requested.filter(|_| !is_rollback(resource)) else {
+        return;
+    };
+    let path = |name: &str| format!("/metadata/annotations/{}", name.replace('/', "~1"));
+    let names = [ROLLBACK_ANNOTATION, ROLLBACK_REVISION_ANNOTATION].into_iter();
+    let removals = (names.filter(|name| resource.annotations().contains_key(*name)))
+        .map(|name| json!({"op": "remove", "path": path(name)}));
+    // Another rollback may have followed.
+    let tests = [
+        json!({"op": "test", "path": "/metadata/generation", "value": resource.metadata.generation}),
+        json!({"op": "test", "path": path(ROLLBACK_ANNOTATION), "value": requested}),
+    ];
+    let (key, patch) = (
+        resource.key(),
+        Value::from_iter(tests.into_iter().chain(removals)),
+    );
+    let api = objects::api_for(client.clone(), &kind_of(&key), &key.namespace);
+    let request = http::Request::patch(format!("{}/{}", api.resource_url(), key.name))
+        .header(http::header::CONTENT_TYPE, "application/json-patch+json")
+        .body(patch.to_string().into_bytes());
+    let sending = async { (client.request_text(request.map_err(kube::Error::HttpError)?)).await };
+    if let Err(error) = sending.await {
+        let error = objects::describe_error(&error);
+        tracing::debug!(configurator = %key, error, "the annotations of a rollback stay until the next load");
+    }
+}
+
 /// Returns whether a new revision starts beside the stable one.
 pub(crate) fn is_gradual(resource: &Configurator) -> bool {
     !resource.spec.module.rollout.is_at_once() && !is_rollback(resource)
@@ -42,9 +78,8 @@ pub(crate) fn is_gradual(resource: &Configurator) -> bool {
 /// Returns the canary policy for a new module of this Configurator, or `None` if a new module takes over all objects at once.
 #[must_use]
 pub fn policy(resource: &Configurator) -> Option<CanaryPolicy> {
-    let canary = resource.spec.module.rollout.canary.as_ref();
-    let canary = canary.filter(|_| !is_rollback(resource))?;
-    Some(CanaryPolicy {
+    let canary = (resource.spec.module.rollout.canary.clone()).unwrap_or_default();
+    is_gradual(resource).then(|| CanaryPolicy {
         fraction: Fraction::new(canary.percent),
         duration: canary.duration.into(),
         min_runs: canary.min_runs,
@@ -147,6 +182,65 @@ fn host_progress(canary: &HostCanaryStatus) -> CanaryProgress {
             awaited: canary.awaited,
         }),
     }
+}
+
+/// Returns the census in the status of a host.
+pub(crate) fn census_of(host: &HostCanaryStatus) -> Census {
+    let Some(cohort) = host.cohort.clone() else {
+        return Census {
+            fit: host.objects.unwrap_or(0),
+            ..Census::default()
+        };
+    };
+    Census {
+        fit: cohort.fit,
+        named: cohort.named,
+        unready: cohort.unready,
+        example: cohort.example,
+        spare: cohort.spare.map(|uid| Spare {
+            uid,
+            is_fit: cohort.is_spare_fit,
+        }),
+    }
+}
+
+/// Describes all that the canary waits for. `held` is the reason of a host that delays it.
+pub(crate) fn awaits(
+    canary: &Canary,
+    evidence: &Evidence<'_>,
+    held: Option<String>,
+    now: Timestamp,
+) -> String {
+    let mut progress = evidence.progress;
+    let is_last = matches!(evidence.goal, Goal::Completion(_));
+    if evidence.goal == Goal::Readiness {
+        progress.counts.runs = u32::MAX;
+    }
+    let unready = evidence.census.unready;
+    let parts = [
+        Some(canary.status(progress, now).awaits).filter(|it| !it.is_empty() && !is_last),
+        match unready {
+            0 => (!is_last && evidence.lacks_success() && canary.policy.has_enough_runs(progress))
+                .then(|| "for one object to succeed".to_owned()),
+            _ => Some(format!(
+                "for {} to become ready",
+                counted(unready, "object")
+            )),
+        },
+        held.filter(|_| !is_last)
+            .map(|reason| format!("while {reason}")),
+    ];
+    Vec::from_iter(parts.into_iter().flatten()).join(", and ")
+}
+
+/// Returns the rollback of a version, if another host has made one.
+pub(crate) fn rollback_among(
+    others: &[HostStatus],
+    version: &Identity,
+) -> Option<RolledBackStatus> {
+    let mut all = others.iter().filter_map(|other| other.rolled_back.as_ref());
+    all.find(|rolled_back| version.is_rejected_by(rolled_back))
+        .cloned()
 }
 
 #[cfg(test)]

@@ -78,6 +78,16 @@ pub(crate) struct LastGoodRevision {
     /// The revision that the hosts rehearse or roll out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) pending: Option<String>,
+    /// The [revisions of interrupted rollouts](super::earlier) that objects still run.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) earlier: Vec<KeptRevision>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct KeptRevision {
+    pub(crate) name: String,
+    pub(crate) module: KeptModule,
+    pub(crate) parameters: BTreeMap<String, serde_json::Value>,
 }
 
 pub(crate) fn spec_digest(spec: &ConfiguratorSpec) -> String {
@@ -131,6 +141,7 @@ impl LastGoodRevision {
             .into_iter()
             .chain(self.additional.values())
             .chain(&self.canary)
+            .chain(self.earlier.iter().map(|earlier| &earlier.module))
             .chain(&self.previous)
     }
 
@@ -139,6 +150,7 @@ impl LastGoodRevision {
             .into_iter()
             .chain(self.additional.values_mut())
             .chain(&mut self.canary)
+            .chain(self.earlier.iter_mut().map(|earlier| &mut earlier.module))
             .chain(&mut self.previous)
     }
 

@@ -83,10 +83,12 @@ impl Tally {
 
 /// Returns an object's name with its error or its wait, in one short line.
 pub(crate) fn describe(name: impl std::fmt::Display, text: &str) -> String {
-    let line = format!(
-        "{name}: {}",
-        Vec::from_iter(text.split_whitespace()).join(" ")
-    );
+    shortened(&format!("{name}: {text}"))
+}
+
+/// Returns the start of a text in one line.
+pub(crate) fn shortened(text: &str) -> String {
+    let line = Vec::from_iter(text.split_whitespace()).join(" ");
     match line.char_indices().nth(MAX_DESCRIPTION) {
         Some((end, _)) => format!("{}…", line.split_at(end).0),
         None => line,

@@ -17,7 +17,17 @@ use crate::telemetry::metrics::Position;
 use crate::telemetry::redaction::{Redact, Redacted, Redactor};
 
 /// The maximum length of a message in a status, in characters.
-pub(crate) const MAX_MESSAGE: usize = 1024;
+const MAX_MESSAGE: usize = 1024;
+
+/// Cuts a long message in the middle, because the place of an error follows its text.
+pub(crate) fn abridged(message: &str) -> String {
+    let (count, end) = (message.chars().count(), MAX_MESSAGE / 3);
+    if count <= MAX_MESSAGE {
+        return message.to_owned();
+    }
+    let start = message.chars().take(MAX_MESSAGE - end - 1);
+    (start.chain(['…']).chain(message.chars().skip(count - end))).collect()
+}
 
 /// The message of a deleted object that no longer has the host's finalizer.
 pub(super) const HELD_BY_OTHERS: &str =
@@ -144,7 +154,7 @@ pub(crate) fn failure_status(
         request: failure.request_name.clone(),
         kind: failure.fault.kind.name().to_owned(),
         cause: Some(cause::of_failure(failure)),
-        message: failure.fault.message.chars().take(MAX_MESSAGE).collect(),
+        message: abridged(&failure.fault.message),
         attempts,
         time: now.to_string(),
     }

@@ -36,8 +36,8 @@ pub(crate) struct SetContext<'a> {
     pub(crate) client: &'a Client,
     /// The owner's kind.
     pub(crate) resource: &'a ApiResource,
-    /// True if the handler belongs to a canary.
-    pub(crate) is_canary: bool,
+    /// How far the revision of the handler has come.
+    pub(crate) trial: configurator_core::rollout::steps::Trial,
     /// The journal that the sinks and stores of a preview write to. `None` outside a preview.
     pub(crate) journal: Option<&'a Journal>,
 }

@@ -1,9 +1,9 @@
 //! Reconciles a desired set to completion in a preview. The preview uses the real engine and actions, but assumes that every wait ends.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use configurator_cluster::objects::text;
-use configurator_core::fault::Fault;
+use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::graph::entry::OnExisting;
 use configurator_core::graph::member::MemberKey;
 use configurator_core::graph::observation::{Health, Presence, RejectionKind};
@@ -23,6 +23,9 @@ use super::states::State;
 use super::transient::is_transient;
 use crate::effects::dry_run::change::ChangeAction;
 use crate::effects::dry_run::{Journal, Target};
+
+/// The most actions on one member. A member needs more only if each write meets a newer version than the one that the plan has read.
+const MAX_ACTIONS: usize = 12;
 
 /// An attempt that records its actions and waits in a journal.
 pub(super) struct PreviewAttempt<'a> {
@@ -55,7 +58,7 @@ impl<'a> PreviewAttempt<'a> {
                 .end_early("the set is suspended, so no member changes");
             return Ok(AttemptEnd::Waiting(None));
         }
-        let mut written = HashSet::new();
+        let (mut written, mut counts) = (HashSet::new(), HashMap::<MemberKey, usize>::new());
         loop {
             let planned = plan_actions(set, goal, usize::MAX, self.actions.clock.now());
             if planned.actions.is_empty() && !end_waits(set, &written, self.journal) {
@@ -78,6 +81,13 @@ impl<'a> PreviewAttempt<'a> {
                 {
                     if let Action::Apply { .. } = action {
                         written.insert(prepared.key.clone());
+                    }
+                    let count = counts.entry(prepared.key.clone()).or_default();
+                    *count += 1;
+                    if *count > MAX_ACTIONS {
+                        self.journal.on_race();
+                        let message = format!("{} keeps changing; plan again", prepared.key);
+                        return Err(Fault::new(FaultKind::ResourceConflict, message));
                     }
                     let reason = reason_for(&prepared, set, goal);
                     self.journal

@@ -8,8 +8,6 @@ use super::states::{MemberState, State};
 pub(crate) enum Readiness {
     /// The set is ready, nobody tends it, or there is none.
     Ready,
-    /// The set waits only for members that a promoted module may recreate.
-    Deferred,
     /// The text says what the set waits for.
     Unready(String),
 }
@@ -24,23 +22,15 @@ impl Sets {
         }
         let of_status = self.peek(uid, |set| {
             let status = set.stored.status()?;
-            let recreated = Vec::from_iter(set.awaited_recreations());
             let is_holding = |state: &str| {
                 !matches!(
                     MemberState::parse(state),
                     Some(MemberState::Blocked | MemberState::Deferred)
                 )
             };
-            let mut members = status.members.iter();
-            Some(
-                match members
-                    .find(|member| is_holding(&member.state) && !recreated.contains(&member.object))
-                {
-                    Some(member) => Readiness::Unready(member.summary()),
-                    None if recreated.is_empty() => Readiness::Unready(status.waiting_for.clone()),
-                    None => Readiness::Deferred,
-                },
-            )
+            let holding = (status.members.iter()).find(|member| is_holding(&member.state));
+            let reason = holding.map_or_else(|| status.waiting_for.clone(), |it| it.summary());
+            Some(Readiness::Unready(reason))
         });
         of_status
             .flatten()

@@ -61,7 +61,7 @@ impl<'a> OutcomeRecorder<'a> {
             run: context.run,
             clock: context.clock,
             redactor: context.redactor,
-            is_canary: context.is_canary,
+            is_canary: context.trial == configurator_core::rollout::steps::Trial::Canary,
             events: SetEvents::new(context),
             drift: DriftEvents::new(context),
         }

@@ -142,6 +142,8 @@ pub struct WorkerReport {
     pub is_bootstrapped: bool,
     /// The object counts.
     pub counts: Counts,
+    /// The number of sets that are not ready.
+    pub unready_sets: usize,
     /// True if a deleted object waits for its cleanup.
     pub has_deletions: bool,
     /// True if nothing is running, queued or waiting for a retry.

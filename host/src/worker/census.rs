@@ -23,7 +23,7 @@ impl Worker {
             .filter(|_| is_idle || self.listing.is_complete())?;
         let mut census = Census::default();
         for object in (self.queue.cohort_objects()).filter(|object| object.is_inside) {
-            census.named += u32::from(cohort.added.iter().any(|added| added == object.uid));
+            census.named += u32::from(cohort.added.contains(object.uid));
             if object.is_broken {
                 continue;
             }
@@ -35,7 +35,6 @@ impl Worker {
                         .example
                         .get_or_insert_with(|| describe(object.key, &reason));
                 }
-                Readiness::Deferred => census.deferred += 1,
                 Readiness::Ready => {}
             }
             census.fit += 1;
@@ -51,13 +50,14 @@ impl Worker {
     }
 
     /// Returns whether a set has not been ready since before the step. An object that the hosts have added must prove the canary, so nothing
-    /// excuses it.
+    /// excuses it. Neither does the damage of an earlier rollout, which this one may repeat.
     fn was_unready(&self, cohort: &Cohort, uid: &str) -> bool {
         let since = (self.parts.context.sets.as_ref()).and_then(|sets| sets.unready_since(uid));
         since
             .zip(cohort.since)
             .is_some_and(|(since, step)| since.after(MARGIN) < step)
-            && !cohort.added.iter().any(|added| added == uid)
+            && !cohort.added.contains(uid)
+            && !self.queue.has_earlier_revision(uid)
     }
 
     fn readiness(&self, object: CohortObject<'_>) -> Readiness {

@@ -19,8 +19,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::{Resend, WorkerReport};
 use crate::cache::ReadCache;
-use crate::rollout::Rollout;
 use crate::rollout::version::Version;
+use crate::rollout::{Assignment, Rollout};
 use crate::watching::mailbox::Mailbox;
 
 /// A change of the modules of a Configurator.
@@ -31,43 +31,25 @@ pub(super) enum ModuleChange {
     StartCanary(Cohort, Version),
     /// Rolls the canary back.
     RollBack,
-    /// The handle has already changed the modules of the selected objects. The cohort, if set, has the objects that the canary handles.
-    Applied(Selection, Option<Cohort>),
+    /// Lets objects keep the versions of earlier rollouts. If the flag is set, that ends the canary.
+    Keep(Vec<(Cohort, Version)>, bool),
+    /// The handle has already changed the modules.
+    Applied(Box<Switch>),
 }
 
 impl ModuleChange {
-    /// Changes the modules. Returns the objects whose module changed, and those that the canary now handles.
-    pub(super) fn apply(self, rollout: &Rollout) -> (Selection, Option<Cohort>) {
-        let canary = rollout.cohort();
-        let earlier = Vec::from_iter(canary.iter().map(|(cohort, _)| cohort.clone()));
+    /// Changes the modules.
+    pub(super) fn apply(self, rollout: &Rollout) -> Box<Switch> {
+        let before = rollout.assignment();
         match self {
-            Self::Swap(version) => {
-                let changed = match canary {
-                    Some((cohort, canary)) if canary.is(&version.handle) => {
-                        Selection::Outside(cohort)
-                    }
-                    Some(_) if rollout.stable_version().is(&version.handle) => {
-                        Selection::Within(earlier)
-                    }
-                    _ => Selection::All,
-                };
-                rollout.make_stable(version);
-                (changed, None)
-            }
-            Self::StartCanary(cohort, version) => {
-                rollout.start_cohort(cohort.clone(), version);
-                // The objects of an earlier, larger canary return to the stable module.
-                (
-                    Selection::Within([earlier, vec![cohort.clone()]].concat()),
-                    Some(cohort),
-                )
-            }
-            Self::Applied(changed, canary) => (changed, canary),
-            Self::RollBack => {
-                rollout.roll_back();
-                (Selection::Within(earlier), None)
-            }
+            Self::Swap(version) => rollout.make_stable(version),
+            Self::StartCanary(cohort, version) => rollout.start_cohort(cohort, version),
+            Self::RollBack => rollout.roll_back(),
+            Self::Keep(earlier, ends_canary) => rollout.keep(earlier, ends_canary),
+            Self::Applied(switch) => return switch,
         }
+        let after = rollout.assignment();
+        Box::new(Switch { before, after })
     }
 }
 
@@ -79,21 +61,18 @@ pub(super) enum RolloutMessage {
     Excuse(ObjectRef, String, Symptom),
 }
 
-/// A selection of objects.
-pub(super) enum Selection {
-    All,
-    /// The objects of any of these.
-    Within(Vec<Cohort>),
-    Outside(Cohort),
+/// The versions of the objects before and after a change.
+pub(super) struct Switch {
+    before: Assignment,
+    pub(super) after: Assignment,
 }
 
-impl Selection {
-    pub(super) fn contains(&self, uid: &str) -> bool {
-        match self {
-            Self::All => true,
-            Self::Within(cohorts) => cohorts.iter().any(|cohort| cohort.contains(uid)),
-            Self::Outside(cohort) => !cohort.contains(uid),
-        }
+impl Switch {
+    /// Returns whether an object needs a run: it has another version, or belongs to a canary, which counts its runs anew.
+    pub(super) fn concerns(&self, uid: &str) -> bool {
+        let [before, after] = [&self.before, &self.after].map(|it| it.of([uid].into_iter()));
+        !before.is(&after.handle)
+            || (self.after.canary.as_ref()).is_some_and(|(cohort, _)| cohort.contains(uid))
     }
 }
 
@@ -147,6 +126,12 @@ impl WorkerHandle {
         self.change_module(ModuleChange::StartCanary(cohort, version));
     }
 
+    /// Lets objects keep the versions of earlier rollouts. With `ends_canary`, the other objects of the canary return to the stable one.
+    pub(crate) fn keep(&mut self, earlier: Vec<(Cohort, Version)>, ends_canary: bool) {
+        self.has_canary &= !ends_canary;
+        self.change_module(ModuleChange::Keep(earlier, ends_canary));
+    }
+
     /// Tells the worker that the stable version would fail for an object too.
     pub(crate) fn excuse(&self, key: ObjectRef, uid: String, symptom: Symptom) {
         self.module_changes
@@ -163,10 +148,7 @@ impl WorkerHandle {
     fn change_module(&self, change: ModuleChange) {
         // In a machine, apply the change now. Each new entry chooses its own module and is not repeated.
         let change = match self.is_machine {
-            true => {
-                let (changed, canary) = change.apply(&self.rollout);
-                ModuleChange::Applied(changed, canary)
-            }
+            true => ModuleChange::Applied(change.apply(&self.rollout)),
             false => change,
         };
         self.module_changes.post(RolloutMessage::Change(change));

@@ -11,7 +11,7 @@ use configurator_resource::DelayStatus;
 use tokio::sync::watch;
 
 use super::{MAX_LISTED, Worker, WorkerReport};
-use crate::run::progress::MAX_MESSAGE;
+use crate::run::progress::abridged;
 use crate::telemetry::events::{HostEvent, Subject};
 use crate::telemetry::observer::Notice;
 use crate::telemetry::report::ReconcilerReport;
@@ -116,7 +116,9 @@ impl Worker {
         };
         let looping = self.looping();
         self.parts.context.observer.on_report(&|| self.traces());
+        let unready_sets = (self.parts.context.sets.as_ref()).map_or(0, |sets| sets.unready());
         let report = WorkerReport {
+            unready_sets,
             cohort: self.census(is_idle),
             canary: self.canary(is_idle),
             canary_health: self.queue.canary_health(),
@@ -159,7 +161,6 @@ impl Worker {
         // The queued objects of a suspended Configurator wait for a person, not for the host.
         let lacks_store = self.parts.configurator.lacks_store;
         let rests = (self.parts.configurator.suspend || lacks_store) && report.is_listed;
-        let unready_sets = (self.parts.context.sets.as_ref()).map_or(0, |sets| sets.unready());
         let (mut failed, mut retrying) = (0, 0);
         if report.is_settled && self.parts.context.machine.is_some() {
             self.records().update_all(|_, record| {
@@ -202,7 +203,7 @@ fn delay_status(delayed: DelayedObject<'_>) -> DelayStatus {
         request: failure.request_name.clone(),
         kind: failure.fault.kind.name().to_owned(),
         cause: Some(crate::telemetry::cause::of_failure(failure)),
-        message: failure.fault.message.chars().take(MAX_MESSAGE).collect(),
+        message: abridged(&failure.fault.message),
         refusals,
         time: at.to_string(),
     }

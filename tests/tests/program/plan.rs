@@ -43,7 +43,10 @@ async fn check_hold_is_shown(sandbox: &Sandbox) -> Result<()> {
     for (page, text) in [
         ("", "Held by an undo"),
         ("configurators/-/cluster", "Held by an undo"),
-        ("configurators/-/cluster/objects/default/shop", ">Held<"),
+        (
+            "configurators/-/cluster/objects/default/shop",
+            ">Held by an undo</span></div>",
+        ),
     ] {
         client.until(page, &[text]).await?;
     }
@@ -118,6 +121,7 @@ fn a_change_of_a_cluster_is_planned_applied_and_undone() -> Result<()> {
                     /status/conditions/0/reason: "Running" → "ComponentNotReady"
                     /status/conditions/0/status: "True" → "False"
                     /status/conditions/1/observedGeneration: 1 → 2
+          note: the handlers go on by the status of Component default/shop-data-3, which only the cluster can tell; the plan assumes a success
         Plan for 1 owner: 1 to create, 3 to update.
         exit status: 2"#]],
     )?;

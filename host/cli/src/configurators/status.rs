@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::{Args, ValueEnum};
+use configurator_console::queries::conditions::{failing_objects, may_omit_failures};
 use configurator_console::queries::hosts;
 use configurator_console::queries::sets::{configurator_of, hold_of};
 use configurator_core::evidence::Doubt;
@@ -47,13 +48,47 @@ pub fn status(args: &StatusArgs) -> Result<ExitCode> {
         match args.output {
             Format::Text => {
                 let held = held_objects(client, &found).await;
-                out!("{}{held}", describe(&found, &doubts));
+                let others = other_failures(client, &found).await;
+                out!("{}{others}{held}", describe(&found, &doubts));
             }
             Format::Json => crate::output::data(&Serialized::json(&manifest(&found, &doubts)?)?),
             Format::Yaml => crate::output::data(&Serialized::yaml(&manifest(&found, &doubts)?)?),
         }
         Ok(ExitCode::SUCCESS)
     })
+}
+
+/// Returns the section for the failures that only the objects' own conditions show.
+async fn other_failures(client: &kube::Client, configurator: &Configurator) -> String {
+    let (Some(status), true) = (&configurator.status, may_omit_failures(configurator)) else {
+        return String::new();
+    };
+    let found = match configurator.spec.status_conditions {
+        true => failing_objects(client, configurator).await.ok(),
+        false => None,
+    };
+    let Some(found) = found else {
+        return "\nThe state of the objects that this status does not name is unknown.\n"
+            .to_owned();
+    };
+    let failed =
+        (status.failures.iter().chain(&status.retrying)).map(|it| (&it.namespace, &it.name));
+    let named =
+        Vec::from_iter(failed.chain(status.delayed.iter().map(|it| (&it.namespace, &it.name))));
+    let others = found
+        .iter()
+        .filter(|(key, _)| !named.contains(&(&key.namespace, &key.name)));
+    let rows = others.map(|(key, own)| {
+        [
+            key.to_string(),
+            own.state.title().to_owned(),
+            own.message.clone(),
+        ]
+    });
+    section(
+        ["ALSO FAILING", "STATE", "MESSAGE"],
+        Vec::from_iter(rows).into_iter(),
+    )
 }
 
 /// Returns the section for the objects whose set an undo holds.
@@ -108,11 +143,17 @@ fn describe(configurator: &Configurator, doubts: &[Doubt]) -> String {
     let rehearsal = status.rollout.iter().flat_map(|rollout| &rollout.rehearsal);
     let groups = Vec::from_iter(rehearsal.flat_map(|rehearsal| rehearsal.phrases()).map(
         |(phrase, effect)| match effect {
-            Some(effect) => [phrase, effect.examples.join(", "), effect.paths.join("\n")],
+            Some(effect) => {
+                let details = effect
+                    .error
+                    .clone()
+                    .unwrap_or_else(|| effect.paths.join("\n"));
+                [phrase, effect.examples.join(", "), details]
+            }
             None => [phrase, String::new(), String::new()],
         },
     ));
-    text += &section(["REHEARSAL", "FOR EXAMPLE", "PATHS"], groups.into_iter());
+    text += &section(["REHEARSAL", "FOR EXAMPLE", "DETAILS"], groups.into_iter());
     let conditions = status.conditions.iter().map(|condition| {
         if condition.type_ == "Ready"
             && condition.status == "True"
@@ -193,8 +234,12 @@ fn summary(status: &ConfiguratorStatus) -> Vec<[String; 2]> {
         listed => format!("{listed} retrying, "),
     };
     let counts = status.counts.map(|counts| {
+        let unready = match counts.unready {
+            0 => String::new(),
+            count => format!(", {count} with an unready set"),
+        };
         format!(
-            "{} ({retrying}{} failed, {} delayed)",
+            "{} ({retrying}{} failed, {} delayed{unready})",
             counts.objects, counts.failed, counts.delayed
         )
     });
@@ -211,6 +256,12 @@ fn summary(status: &ConfiguratorStatus) -> Vec<[String; 2]> {
     let rolled_back = (status.rolled_back.as_ref())
         .map(|canary| format!("{}: {}", canary.digest, canary.message));
     let hosts = Vec::from_iter(status.hosts.iter().map(|host| host.name.as_str()));
+    let earlier = Vec::from_iter(
+        status
+            .earlier_revisions
+            .iter()
+            .map(|it| it.revision.as_str()),
+    );
     let fields = [
         ("Objects:", counts),
         ("Module:", status.module_digest.clone()),
@@ -220,11 +271,17 @@ fn summary(status: &ConfiguratorStatus) -> Vec<[String; 2]> {
             "Rollout:",
             status.rollout.as_ref().map(|rollout| match rollout.stage {
                 // The table and the conditions have the rest.
-                StageStatus::Held => format!("{} waits for approval", rollout.revision),
+                StageStatus::Held if rollout.held_step.is_none() => {
+                    format!("{} waits for approval", rollout.revision)
+                }
                 _ => rollout.message.clone(),
             }),
         ),
         ("Canary:", canary),
+        (
+            "Earlier revisions:",
+            (!earlier.is_empty()).then(|| earlier.join(", ")),
+        ),
         ("Rolled back:", rolled_back),
         ("Hosts:", (!hosts.is_empty()).then(|| hosts.join(", "))),
     ];

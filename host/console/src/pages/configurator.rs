@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use configurator_core::request::ObjectRef;
 use configurator_core::time::Timestamp;
 use configurator_resource::{
-    Configurator, ConfiguratorStatus, CountsStatus, RehearsalStatus, RolloutStatus, kind_of,
+    Configurator, ConfiguratorStatus, CountsStatus, EarlierRevisionStatus, RehearsalStatus,
+    RolloutStatus, kind_of,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use maud::{Markup, html};
@@ -51,7 +52,7 @@ pub(super) async fn page(reader: &Reader, key: &ObjectRef) -> Result<Page, Error
     let mut problems = Problems::default();
     problems.add_doubts(key, &reader.doubts(key));
     problems.add_status(configurator, reader.now);
-    problems.add_machines(key, &objects);
+    problems.add_objects(key, &objects);
     for set in &sets {
         problems.add_set(set, reader.now);
     }
@@ -66,13 +67,14 @@ pub(super) async fn page(reader: &Reader, key: &ObjectRef) -> Result<Page, Error
         ("Failed", reader.survey.failed(configurator), Tone::Bad),
         ("Retrying", status.retrying.len() as u64, Tone::Waiting),
         ("Delayed", counts.delayed, Tone::Waiting),
+        ("Sets not ready", counts.unready, Tone::Waiting),
     ];
     let has_runs = !configurator.spec.has_only_webhooks();
     let body = html! {
         @if has_runs { (figures(&numbers)) }
         (causes(reader, &problems))
         (missing_permissions(key, &status, &problems))
-        @if let Some(rollout) = &status.rollout { (rehearsal(rollout)) }
+        @if let Some(rollout) = &status.rollout { (rehearsal(rollout, &status.earlier_revisions)) }
         (conditions(reader, configurator, &status))
         (module(configurator, &status))
         @if has_runs { (object_list::objects(reader, configurator, &objects, &sets, &problems)) }
@@ -103,18 +105,6 @@ pub(super) fn counts(configurator: &Configurator) -> CountsStatus {
         .unwrap_or_default()
 }
 
-/// Counts the failed and delayed objects that the status has no room for.
-pub(super) fn unlisted(configurator: &Configurator) -> u32 {
-    let listed = configurator
-        .status
-        .as_ref()
-        .map_or(0, |status| status.failures.len() + status.delayed.len());
-    let CountsStatus {
-        failed, delayed, ..
-    } = counts(configurator);
-    u32::try_from(failed.saturating_add(delayed).saturating_sub(listed as u64)).unwrap_or(u32::MAX)
-}
-
 fn missing_permissions(
     key: &ObjectRef,
     status: &ConfiguratorStatus,
@@ -140,18 +130,34 @@ fn missing_permissions(
     card("Missing permissions", "", body)
 }
 
-fn rehearsal(rollout: &RolloutStatus) -> Markup {
+fn rehearsal(rollout: &RolloutStatus, earlier: &[EarlierRevisionStatus]) -> Markup {
     let phrases = Vec::from_iter(rollout.rehearsal.iter().flat_map(RehearsalStatus::phrases));
-    let step = rollout
-        .step
-        .map(|step| format!(", in step {step}"))
-        .unwrap_or_default();
+    let step = rollout.step.map(|step| {
+        let steps = rollout.steps.map(|steps| format!(" of {steps}"));
+        format!(", in step {step}{}", steps.unwrap_or_default())
+    });
+    let (added, excused) = (rollout.added.len(), rollout.excused.len());
+    let share = rollout.percent.map(|percent| match added + excused {
+        named @ 1.. if percent < 100 => format!("{percent} % of the objects, and {named} by name"),
+        _ => format!("{percent} % of the objects"),
+    });
+    let kept = (earlier.iter()).map(|earlier| earlier.revision.as_str());
+    let lines = [
+        (
+            "Stage",
+            format!("{:?}{}", rollout.stage, step.unwrap_or_default()),
+        ),
+        ("Revision", rollout.revision.clone()),
+        ("Handles", share.unwrap_or_default()),
+        ("Replaces", rollout.from.clone()),
+        ("Some objects keep", Vec::from_iter(kept).join(", ")),
+    ];
     let body = html! {
-        (facts(&[("Stage", format!("{:?}{step}", rollout.stage)), ("Revision", rollout.revision.clone()), ("Replaces", rollout.from.clone())]))
+        (facts(&lines))
         @if !phrases.is_empty() {
-            (table(&["Rehearsal", "Paths", "For example"], &phrases, |(phrase, effect)| html! {
+            (table(&["Rehearsal", "Details", "For example"], &phrases, |(phrase, effect)| html! {
                 td { (phrase) }
-                td.message { @for path in effect.iter().flat_map(|effect| &effect.paths) { code { (path) } br; } }
+                td.message { @for path in effect.iter().flat_map(|effect| effect.paths.iter().chain(&effect.error)) { code { (path) } br; } }
                 td.muted { (effect.map(|effect| effect.examples.join(", ")).unwrap_or_default()) }
             }))
         }

@@ -94,7 +94,10 @@ pub(super) async fn page(
             html! {},
         ),
     };
-    let planned = planned(reader, configurator, owner, name).await;
+    let planned = match reader.query.get(crate::live::UPDATE) {
+        "" => html! { div data-key="plan" { (planned(reader, configurator, owner, name).await) } },
+        _ => html! { div data-key="plan" data-unchanged {} },
+    };
     let tone = reader.reported(set::tone(&status.state));
     Ok(Page {
         title: name.to_owned(),
@@ -105,7 +108,7 @@ pub(super) async fn page(
         badge: tone.badge(&status.state),
         body: html! {
             @if !status.reason.is_empty() { div class={ "banner " (tone) } { (tone.icon()) p { (status.reason) } } }
-            (card("Difference", "", html! { (observed) h3 { "What the host would change" } (planned) }))
+            (card("Difference", "", html! { (observed) h3 { "What the host would change" small { " when this page was loaded" } } (planned) }))
             (rest)
         },
         ..Page::default()

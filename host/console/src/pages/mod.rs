@@ -15,6 +15,7 @@ mod set;
 mod steps;
 mod timeline;
 
+pub(crate) use self::set::tone as set_tone;
 use futures::future::BoxFuture;
 
 use self::layout::Page;

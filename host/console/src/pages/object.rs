@@ -1,15 +1,17 @@
 //! The page of a watched object.
 
+use std::sync::Arc;
+
 use configurator_core::request::ObjectRef;
 use configurator_resource::object_set::ObjectSet;
 use maud::html;
 
 use super::layout::Page;
 use super::{phases, set, steps, timeline};
-use crate::problems::{Problems, findings_of_machine};
-use crate::queries::sets::{hold_of, is_of, join_pages};
+use crate::object_state::{ObjectState, Silence};
+use crate::problems::Problems;
+use crate::queries::sets::{is_of, join_pages};
 use crate::reader::Reader;
-use crate::remarks::NOT_READY;
 use crate::watched::Watched;
 use crate::widgets::events::events;
 use crate::widgets::{Tone, card, causes};
@@ -26,6 +28,7 @@ pub(super) async fn page(
         ..Page::default()
     };
     let (mut problems, mut object, mut mode) = (Problems::default(), None, None);
+    let mut summary = None;
     if let Ok(found) = reader.configurator(configurator) {
         problems.add_doubts(configurator, &reader.doubts(configurator));
         problems.add_status(found, reader.now);
@@ -43,6 +46,9 @@ pub(super) async fn page(
             if let Some(Err(reason)) = &current.state {
                 reader.report_gap(format!("The console cannot read the state: {reason}."));
             }
+            let listed = Arc::new(current.summarized());
+            problems.add_objects(configurator, std::slice::from_ref(&listed));
+            summary = Some((listed, Silence::of(reader, found, &problems)));
             (object, mode) = (Some(current), watched.mode);
         }
     }
@@ -54,9 +60,6 @@ pub(super) async fn page(
     };
 
     let state = object.as_ref().and_then(|object| object.readable_state());
-    for finding in state.into_iter().flat_map(findings_of_machine) {
-        problems.add(configurator, Some(key.clone()), finding);
-    }
     if let Some(set) = &set {
         problems.add_set(set, reader.now);
     }
@@ -77,17 +80,17 @@ pub(super) async fn page(
             .flat_map(|remarks| remarks.obstacle.iter().chain(&remarks.warnings)),
     );
     let status = set.as_ref().and_then(|set| set.status.as_ref());
-    let readiness = match status.map(|status| status.state.as_str()) {
-        Some("Ready") if set.as_ref().and_then(hold_of).is_some() => Some((Tone::Waiting, "Held")),
-        Some("Ready") | None if remarks.is_some_and(|remarks| remarks.obstacle.is_some()) => {
-            Some((Tone::Waiting, NOT_READY))
-        }
-        other => other.map(|name| (set::tone(name), name)),
+    let finding = (problems.iter()).find_map(|(it, finding)| it.object.as_ref().map(|_| finding));
+    let shown =
+        (summary.as_ref()).map(|(it, silence)| ObjectState::of(it, finding, status, *silence));
+    let (tone, title) = match (shown, finding) {
+        (Some(shown), _) => (shown.tone, shown.title),
+        (None, Some(finding)) => (causes::tone(finding.cause), finding.cause.title()),
+        (None, None) => (Tone::Idle, "Unknown"),
     };
     page.badge = html! {
         @if let Some((machine, state)) = machine { (reader.reported(phases::appearance(machine, state, &state.phase).0).badge(&state.phase)) }
-        @if let Some((tone, name)) = readiness { (reader.reported(tone).badge(name)) }
-        @if object.as_ref().is_some_and(|object| object.is_deleting) { (Tone::Active.badge("Being deleted")) }
+        @if machine.is_none_or(|(_, state)| state.phase != title) { (reader.reported(tone).badge(title)) }
     };
     page.body = html! {
         (causes::causes(reader, &problems))

@@ -4,6 +4,7 @@ use maud::{Markup, html};
 
 use super::configurator::counts;
 use super::layout::Page;
+use crate::queries::conditions::may_omit_failures;
 use crate::reader::Reader;
 use crate::route::Route;
 use crate::survey::health;
@@ -39,8 +40,10 @@ pub(super) fn page(reader: &Reader) -> Page {
         ),
         ("Waiting", count(false), Tone::Waiting),
     ];
-    let is_complete =
-        reader.gaps().is_empty() && !reader.is_behind() && reader.page_doubts().is_empty();
+    let is_complete = reader.gaps().is_empty()
+        && !reader.is_behind()
+        && reader.page_doubts().is_empty()
+        && !(reader.configurators.values()).any(|found| may_omit_failures(found));
     let body = html! {
         (figures(&numbers))
         @if problems.0.is_empty() && is_complete {
@@ -57,14 +60,14 @@ pub(super) fn page(reader: &Reader) -> Page {
     }
 }
 
-/// Counts the failed and delayed objects that no status has room for.
+/// Counts the failed and delayed objects that nothing names.
 fn unlisted_failures(reader: &Reader) -> u64 {
     let shown = reader
         .configurators
         .iter()
         .filter(|(key, _)| reader.namespace.is_empty() || !key.namespace.is_empty());
     shown
-        .map(|(_, found)| u64::from(super::configurator::unlisted(found)))
+        .map(|(_, found)| reader.survey.problems.failing(found)[1])
         .sum()
 }
 
@@ -79,7 +82,10 @@ fn configurators(reader: &Reader) -> Markup {
     rows.retain(|(key, found, (_, state))| {
         forms::passes(reader, state, &[&key.to_string(), &found.spec.watch.kind])
     });
-    let columns = ["Name", "State", "Watches", "Objects", "Failed", "Module"];
+    rows.sort_by_key(|(key, _, (tone, _))| {
+        (*tone, key.name.ends_with(".workloads.configurator.dev"))
+    });
+    let columns = ["Name", "State", "Watches", "Objects", "Failing", "Module"];
     let table = paged(
         reader,
         "page",
@@ -95,7 +101,7 @@ fn configurators(reader: &Reader) -> Markup {
                 td { (tone.badge(state)) }
                 td data-label="Watches" { (found.spec.watch.kind) }
                 td data-label="Objects" { (counts(found).objects) }
-                td data-label="Failed" { (reader.survey.failed(found)) }
+                td data-label="Failing" { (reader.survey.problems.failing(found).iter().sum::<u64>()) }
                 td { @if let Some(module) = module { code { (module) } } }
             }
         },

@@ -56,7 +56,7 @@ pub(super) async fn page(reader: &Reader, key: &ObjectRef, file: &str) -> Result
     Ok(Page {
         title: format!("Run of {}", shortened(&recording.objects.join(", "), 80)),
         subtitle: "From a recording".to_owned(),
-        badge: runs::tone(&recording.end).badge(&recording.end),
+        badge: runs::tone(&recording.end).badge(runs::title(&recording.end)),
         body,
         ..Page::default()
     })

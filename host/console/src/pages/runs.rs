@@ -21,6 +21,14 @@ pub(super) fn folder(reader: &Reader) -> Result<PathBuf, Error> {
     })
 }
 
+/// Returns the outcome of a run in words for people.
+pub(super) fn title(outcome: &str) -> &str {
+    match outcome {
+        "restart" | "resend" => "failed, will be retried",
+        other => other,
+    }
+}
+
 /// Returns the tone for the outcome of a run.
 pub(super) fn tone(outcome: &str) -> Tone {
     match outcome {
@@ -77,7 +85,7 @@ pub(super) async fn page(reader: &Reader, key: &ObjectRef) -> Result<Page, Error
                 .into_owned();
             html! {
                 td { a href=(Route::Run(key.clone(), file).with("object", object)) { (entry.time) } }
-                td { (tone(&entry.outcome).badge(&entry.outcome)) }
+                td { (tone(&entry.outcome).badge(title(&entry.outcome))) }
                 td.name { (shortened(objects, 80)) }
                 td.message { (shortened(targets, 160)) }
             }

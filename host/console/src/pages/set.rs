@@ -22,7 +22,7 @@ const MAX_ROWS: usize = 8;
 const MAX_STAGES: usize = 24;
 
 /// Returns the tone for the state of a set or a member.
-pub(super) fn tone(state: &str) -> Tone {
+pub(crate) fn tone(state: &str) -> Tone {
     match state {
         "Ready" => Tone::Good,
         "Failed" => Tone::Bad,

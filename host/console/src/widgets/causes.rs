@@ -51,6 +51,18 @@ fn group(reader: &Reader, cause: Cause, mut rows: Vec<(&Subject, &Finding)>) -> 
     }
 }
 
+/// Shows each command that a message of the host has in backticks with a button that copies it.
+fn with_commands(message: &str) -> Markup {
+    html! {
+        @for (index, part) in message.split('`').enumerate() {
+            @if index % 2 == 0 { (part) } @else {
+                @if part.starts_with("configurator ") { button.copy type="button" { "Copy" } " " }
+                code { (part) }
+            }
+        }
+    }
+}
+
 fn cells(reader: &Reader, subject: &Subject, finding: &Finding) -> Markup {
     let Subject {
         configurator,
@@ -72,7 +84,7 @@ fn cells(reader: &Reader, subject: &Subject, finding: &Finding) -> Markup {
     html! {
         td.name { @if is_here { (name) } @else { a href=(route) { (name) } } small { (role) } }
         // The message of a Configurator may join several conditions.
-        td.message { @if is_here || object.is_none() { (finding.message) } @else { (excerpt(&finding.message, MAX_MESSAGE)) } }
+        td.message { @if object.is_none() { (with_commands(&finding.message)) } @else if is_here { (finding.message) } @else { (excerpt(&finding.message, MAX_MESSAGE)) } }
         td { (age(finding.since, reader.now)) }
     }
 }

@@ -13,7 +13,10 @@ pub(crate) fn buttons(reader: &Reader, offers: &[Offer]) -> Markup {
         @for offer in offers {
             @let action = offer.action;
             @if offer.question.is_some() {
-                form action=(reader.route) data-key=(action.name()) { button name="confirm" value=(action.name()) { (action.label()) } }
+                form action=(reader.route) data-key={ (action.name()) (offer.subject) } {
+                    input type="hidden" name="seen" value=(offer.subject);
+                    button name="confirm" value=(action.name()) { (action.label()) }
+                }
             } @else {
                 @let is_primary = matches!(action, Action::Approve | Action::Resume);
                 (submission(reader, offer, html! { button.primary[is_primary] { (action.label()) } }))
@@ -27,7 +30,15 @@ pub(crate) fn confirmation(reader: &Reader, offers: &[Offer]) -> Option<Markup> 
     let offer = offers
         .iter()
         .find(|offer| offer.action.name() == reader.query.get("confirm"))?;
-    let question = offer.question.as_ref()?;
+    let (question, seen) = (offer.question.as_ref()?, reader.query.get("seen"));
+    if !seen.is_empty() && seen.parse() != Ok(offer.subject) {
+        return Some(html! {
+            section.banner.waiting role="alert" data-key="changed" {
+                p { "What you were about to confirm has changed. Review this page, and then press the button again." }
+                a.button href=(reader.route) { "Back" }
+            }
+        });
+    }
     Some(html! {
         section.banner.waiting aria-label="Confirmation" data-key="confirmation" {
             p { (question) }

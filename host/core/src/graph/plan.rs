@@ -49,6 +49,8 @@ pub enum Pruning {
     /// Prunes and recreates nothing, because the set comes from a canary or from a pipeline that stopped early. The set can be ready even
     /// though members without an entry remain.
     Suspended,
+    /// Like `Suspended`, but recreates members, because the set comes from a step of a rollout, which must test them.
+    Postponed,
 }
 
 /// An action that may run now. All actions of one plan may run concurrently.
@@ -317,11 +319,11 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
     removals.extend(leftovers.hold().into_iter().map(|(key, deferred)| {
         let reason = members
             .leftover(&key)
-            .filter(|_| input.pruning != Pruning::Suspended);
+            .filter(|_| !input.pruning.keeps_all());
         let state = reason.map_or(deferred, |reason| RemovalState::Failed(reason.to_owned()));
         (key, state)
     }));
-    let needs_confirmation = is_due && !is_allowed && input.pruning != Pruning::Suspended;
+    let needs_confirmation = is_due && !is_allowed && !input.pruning.keeps_all();
     let state = if needs_confirmation && unread.is_empty() {
         SetState::Unconfirmed {
             pruned,
@@ -338,7 +340,7 @@ pub fn plan(input: &PlanInput<'_>, members: &mut Members) -> Plan {
         }
         SetState::Progressing
     } else {
-        let may_defer = awaits_rollout || input.pruning == Pruning::Suspended;
+        let may_defer = awaits_rollout || input.pruning.keeps_all();
         set_state(&entries, &removals, &actions, may_defer)
     };
     Plan {
@@ -394,10 +396,14 @@ fn set_state(
 }
 
 impl Pruning {
+    const fn keeps_all(self) -> bool {
+        matches!(self, Self::Suspended | Self::Postponed)
+    }
+
     fn allows(self, pruned: usize, members: usize) -> bool {
         match self {
             Self::Confirmed => true,
-            Self::Suspended => pruned == 0,
+            Self::Suspended | Self::Postponed => pruned == 0,
             Self::UpTo { percent, threshold } => {
                 pruned < threshold || pruned * 100 <= members * usize::from(percent)
             }
@@ -685,7 +691,7 @@ fn step_after_rejection(
                 "{} is recreated when the canary is promoted or the pipeline completes",
                 entry.key
             )),
-            Pruning::UpTo { .. } | Pruning::Confirmed => Step::Replace {
+            Pruning::UpTo { .. } | Pruning::Confirmed | Pruning::Postponed => Step::Replace {
                 uid: present.uid.clone(),
             },
         });

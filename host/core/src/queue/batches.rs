@@ -27,8 +27,8 @@ pub(super) struct OpenBatch {
 pub(super) struct Lane {
     pub(super) chain: Chain,
     pub(super) shard: u16,
-    /// True if the canary handles the objects.
-    pub(super) is_canary: bool,
+    /// See [`Queue::revision_of`].
+    pub(super) revision: Option<usize>,
     /// True if the last run of each object failed.
     pub(super) has_failed: bool,
 }
@@ -125,7 +125,7 @@ impl<R> Queue<R> {
         Lane {
             chain,
             shard,
-            is_canary: self.is_canary(key),
+            revision: self.revision_of(key),
             has_failed: state.is_some_and(|state| state.has_failed),
         }
     }

@@ -1,5 +1,7 @@
 //! The objects that a [canary](crate::canary) handles.
 
+use std::collections::BTreeMap;
+
 use super::Queue;
 use super::batches::{Lane, RunUnit};
 use super::object_state::Work;
@@ -42,10 +44,27 @@ impl<R> Queue<R> {
         self.canary.as_ref()
     }
 
-    /// Returns all objects that are not being deleted.
+    /// Returns whether the failure of the object with this uid is approved.
+    pub(super) fn is_excused(&self, uid: &str) -> bool {
+        (self.canary.as_ref()).is_some_and(|canary| canary.excused.contains(uid))
+    }
+
+    /// Returns whether an earlier rollout has given the object with this uid its revision.
+    #[must_use]
+    pub fn has_earlier_revision(&self, uid: &str) -> bool {
+        self.earlier.iter().any(|cohort| cohort.contains(uid))
+    }
+
+    /// Sets the objects that keep the revisions of earlier rollouts. Call [`set_cohort`](Self::set_cohort) next.
+    pub fn set_earlier(&mut self, earlier: Vec<Cohort>) {
+        self.earlier = earlier;
+    }
+
+    /// Returns all objects that are neither being deleted nor excused.
     pub fn cohort_objects(&self) -> impl Iterator<Item = CohortObject<'_>> {
         self.objects.iter().filter_map(|(key, state)| {
-            let live = state.live.as_ref().filter(|live| !live.is_deleting)?;
+            let live = state.live.as_ref();
+            let live = live.filter(|live| !live.is_deleting && !self.is_excused(&live.uid))?;
             Some(CohortObject {
                 key,
                 uid: &live.uid,
@@ -102,7 +121,7 @@ impl<R> Queue<R> {
         self.canary.as_ref().filter(|_| self.is_listed)?;
         let mut counts = CanaryObjects::default();
         for state in self.objects.values() {
-            let live = state.live.as_ref();
+            let live = (state.live.as_ref()).filter(|live| !self.is_excused(&live.uid));
             let Some(live) = live.filter(|live| live.is_canary && !live.is_deleting) else {
                 continue;
             };
@@ -118,23 +137,24 @@ impl<R> Queue<R> {
         Some(counts)
     }
 
-    /// Returns whether the canary handles the object that runs next under this name.
-    pub(super) fn is_canary(&self, key: &ObjectRef) -> bool {
-        let uid = self.next_uid(key).zip(self.canary.as_ref());
-        uid.is_some_and(|(uid, canary)| canary.contains(uid))
+    /// Returns a number for the revision of the object that runs next under this name, or `None` for the stable one.
+    pub(super) fn revision_of(&self, key: &ObjectRef) -> Option<usize> {
+        let uid = self.next_uid(key)?;
+        (self.canary.iter().chain(&self.earlier)).position(|cohort| cohort.contains(uid))
     }
 
-    /// Separates the objects that the canary handles from the others.
+    /// Separates the objects of each revision. The canary's come first.
     pub(super) fn split_canary(
         &self,
         keys: Vec<ObjectRef>,
         chain: Chain,
     ) -> impl Iterator<Item = RunUnit> + use<R> {
-        let (canary, others): (Vec<_>, Vec<_>) =
-            keys.into_iter().partition(|key| self.is_canary(key));
-        let parts = [canary, others].into_iter();
-        let parts = parts.filter(|keys| !keys.is_empty());
-        parts.map(move |keys| RunUnit { keys, chain })
+        let mut parts = BTreeMap::<usize, Vec<ObjectRef>>::new();
+        for key in keys {
+            let revision = self.revision_of(&key).unwrap_or(usize::MAX);
+            parts.entry(revision).or_default().push(key);
+        }
+        parts.into_values().map(move |keys| RunUnit { keys, chain })
     }
 
     /// Returns the uid of the object that runs next under this name. Deleted objects come before the live object.

@@ -97,7 +97,7 @@ impl<R> Queue<R> {
             return counts;
         }
         for state in self.objects.values() {
-            let Some(live) = &state.live else {
+            let Some(live) = (state.live.as_ref()).filter(|it| !self.is_excused(&it.uid)) else {
                 continue;
             };
             let is_first = live.awaits_canary_run && matches!(state.work, Work::Running(_));

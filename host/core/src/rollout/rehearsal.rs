@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::canary::position;
+use crate::fault::FaultKind;
 
 /// The number of names, and of paths, in a group.
 const MAX_EXAMPLES: usize = 3;
@@ -14,7 +15,7 @@ const MAX_KINDS: usize = 8;
 pub enum Effect {
     /// It deletes something.
     Delete,
-    /// It replaces the Pods of a workload.
+    /// It replaces or ends the Pods of a workload.
     Restart,
     /// It changes something else.
     Update,
@@ -46,19 +47,28 @@ pub struct Write {
     pub kind: String,
     /// The name, which is unique across kinds.
     pub object: String,
-    /// The path below which a change replaces Pods, if the object has any.
-    pub template: Option<&'static str>,
+    /// The paths below which a change replaces Pods. See [`restarting_paths`].
+    pub restarting: &'static [&'static str],
+    /// The number of replicas before and after the write, if that changes.
+    pub replicas: Option<[u64; 2]>,
+    /// True if the object only leaves its set, with its data.
+    pub stays: bool,
     /// The digest of each new value, by path.
     pub fields: BTreeMap<String, String>,
 }
 
-/// Returns the path below which a change of an object replaces its Pods or containers.
+/// The path of a workload's number of Pods.
+pub const REPLICAS: &str = "/spec/replicas";
+
+/// Returns the paths below which a change of an object replaces its Pods or containers. A new strategy may replace those of an earlier
+/// template.
 #[must_use]
-pub fn template_of(group: &str, kind: &str) -> Option<&'static str> {
+pub fn restarting_paths(group: &str, kind: &str) -> &'static [&'static str] {
     match (group, kind) {
-        ("apps", "Deployment" | "StatefulSet" | "DaemonSet") => Some("/spec/template"),
-        ("", "Pod") => Some("/spec"),
-        _ => None,
+        ("apps", "Deployment") => &["/spec/template", "/spec/strategy", "/spec/paused"],
+        ("apps", "StatefulSet" | "DaemonSet") => &["/spec/template", "/spec/updateStrategy"],
+        ("", "Pod") => &["/spec"],
+        _ => &[],
     }
 }
 
@@ -77,6 +87,8 @@ pub enum End {
         kind: &'static str,
         /// A text that is equal for the same failure.
         signature: String,
+        /// The redacted error, for people.
+        message: String,
     },
 }
 
@@ -91,31 +103,52 @@ pub struct Plan {
     pub waits: bool,
 }
 
+/// An effect on one kind of object.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Topic {
+    /// The effect.
+    pub effect: Effect,
+    /// The kind of what is written, or the kind of fault.
+    pub kind: String,
+    /// True for a deletion that leaves the object behind, outside its set.
+    pub stays: bool,
+}
+
 /// The effects of an upgrade on one object.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Finding {
-    /// The changed paths, by effect and kind.
-    effects: BTreeMap<(Effect, String), BTreeSet<String>>,
+    /// The changed paths of each topic.
+    effects: BTreeMap<Topic, BTreeSet<String>>,
+    /// The error of a new failure.
+    error: Option<String>,
     /// True if the object fails alike on both revisions.
     is_broken: bool,
-    /// True if the object is not ready on the stable revision.
+    /// True if the object is not ready on the revision that it runs.
     is_unready: bool,
+    /// True if that revision lacks a permission.
+    is_denied: bool,
 }
 
 impl Finding {
-    /// Returns where the new revision leaves an object otherwise than the stable one.
+    /// Returns where the new revision leaves an object otherwise than the `stable` one, which it runs.
     #[must_use]
     pub fn of(stable: &Plan, new: &Plan) -> Self {
+        let denial = FaultKind::ResourcePermission.name();
         let mut finding = Self {
             is_unready: stable.waits || matches!(stable.end, End::Failed { .. }),
+            is_denied: matches!(stable.end, End::Failed { kind, .. } if kind == denial),
             ..Self::default()
         };
+        let has_fewer = |write: &Write| {
+            let before = write.replicas.map(|[before, _]| before);
+            replicas_in(new, write).or(before) < replicas_in(stable, write).or(before)
+        };
         for write in &new.writes {
-            finding.compare(write, stable, write.verb);
+            finding.compare(write, stable, (write.verb, has_fewer(write)));
             let is_recreated =
                 write.verb == Verb::Delete && twins(new, write, Verb::Create).next().is_some();
             if is_recreated
-                && write.template.is_some()
+                && !write.restarting.is_empty()
                 && twins(stable, write, Verb::Delete).next().is_none()
             {
                 finding.add(Effect::Restart, &write.kind, []);
@@ -129,20 +162,26 @@ impl Finding {
                     Verb::Update => Verb::Update,
                     Verb::Delete => Verb::Create,
                 };
-                finding.compare(write, new, opposite);
+                finding.compare(write, new, (opposite, has_fewer(write)));
             }
         }
         match &new.end {
             End::Complete => {}
             End::Incomplete | End::Outage => finding.add(Effect::Unknown, "", []),
-            end if *end == stable.end => finding.is_broken = true,
-            End::Failed { kind, .. } => finding.add(Effect::Failure, kind, []),
+            end if end.failure() == stable.end.failure() => {
+                (finding.is_broken, finding.is_denied) = (true, false);
+            }
+            End::Failed { kind, message, .. } => {
+                finding.add(Effect::Failure, kind, []);
+                finding.error = Some(message.clone());
+            }
         }
         finding
     }
 
-    /// Adds what the `other` plan lacks of a write. If it lacks the whole write, the effect is that of `alone`.
-    fn compare(&mut self, write: &Write, other: &Plan, alone: Verb) {
+    /// Adds what the `other` plan lacks of a write. If it lacks the whole write, the effect is that of `alone`. `has_fewer` is true if the
+    /// new revision leaves the object with fewer replicas.
+    fn compare(&mut self, write: &Write, other: &Plan, (alone, has_fewer): (Verb, bool)) {
         let has_twin = twins(other, write, write.verb).next().is_some();
         let is_shared = |path: &String, value: &String| {
             twins(other, write, write.verb).any(|twin| twin.fields.get(path) == Some(value))
@@ -155,14 +194,20 @@ impl Finding {
         match (has_twin, alone) {
             (true, _) if paths.is_empty() => {}
             (false, Verb::Create) => self.add(Effect::Create, &write.kind, []),
-            (false, Verb::Delete) => self.add(Effect::Delete, &write.kind, []),
-            (true, _) | (false, Verb::Update) => {
-                let is_in_template = |path: &&String| {
-                    write
-                        .template
-                        .is_some_and(|template| path.starts_with(template))
+            (false, Verb::Delete) => {
+                let topic = Topic {
+                    effect: Effect::Delete,
+                    kind: write.kind.clone(),
+                    stays: write.stays,
                 };
-                match Vec::from_iter(paths.iter().filter(is_in_template).cloned()) {
+                self.effects.entry(topic).or_default();
+            }
+            (true, _) | (false, Verb::Update) => {
+                let restarts = |path: &&String| {
+                    write.restarting.iter().any(|it| path.starts_with(it))
+                        || has_fewer && *path == REPLICAS
+                };
+                match Vec::from_iter(paths.iter().filter(restarts).cloned()) {
                     restarting if restarting.is_empty() => {
                         self.add(Effect::Update, &write.kind, paths)
                     }
@@ -173,8 +218,31 @@ impl Finding {
     }
 
     fn add(&mut self, effect: Effect, kind: &str, paths: impl IntoIterator<Item = String>) {
-        (self.effects.entry((effect, kind.to_owned())).or_default()).extend(paths);
+        let topic = Topic {
+            effect,
+            kind: kind.to_owned(),
+            stays: false,
+        };
+        self.effects.entry(topic).or_default().extend(paths);
     }
+}
+
+impl End {
+    /// Returns what is equal for the same failure.
+    fn failure(&self) -> Option<(&str, &str)> {
+        match self {
+            Self::Failed {
+                kind, signature, ..
+            } => Some((kind, signature)),
+            Self::Complete | Self::Incomplete | Self::Outage => None,
+        }
+    }
+}
+
+/// Returns the lowest number of replicas that a plan gives the object of a write, if it changes that.
+fn replicas_in(plan: &Plan, write: &Write) -> Option<u64> {
+    let counts = twins(plan, write, Verb::Update).filter_map(|twin| twin.replicas);
+    counts.map(|[_, after]| after).min()
 }
 
 /// Returns the writes of a plan with this verb to the object of a write.
@@ -182,16 +250,49 @@ fn twins<'a>(plan: &'a Plan, write: &'a Write, verb: Verb) -> impl Iterator<Item
     (plan.writes.iter()).filter(move |other| other.verb == verb && other.object == write.object)
 }
 
-/// The objects that share an effect on one kind.
+/// The objects that share a [`Topic`].
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Group {
     /// The number of objects.
     pub objects: u32,
-    /// The first few changed paths.
-    pub paths: BTreeSet<String>,
+    /// The first few changed paths, each after its [rank](rank_of).
+    paths: BTreeSet<(u8, String)>,
     /// The first few names.
     pub examples: BTreeSet<String>,
+    /// For a failure, the error of the first example.
+    pub error: Option<String>,
 }
+
+impl Group {
+    /// Returns a few of the changed paths, the most telling first.
+    pub fn paths(&self) -> impl Iterator<Item = &str> {
+        self.paths.iter().map(|(_, path)| path.as_str())
+    }
+}
+
+/// Returns how little a path says about an upgrade. An annotation is often the checksum of another change.
+fn rank_of(path: &str) -> u8 {
+    match path {
+        _ if path.ends_with("/image") => 0,
+        REPLICAS => 1,
+        _ if path.contains("/metadata/") => 3,
+        _ => 2,
+    }
+}
+
+/// The revision that an object runs during a rehearsal.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Running {
+    /// The stable one.
+    Stable,
+    /// That of an earlier rollout, whose percentage has selected it.
+    Earlier,
+    /// That of an earlier rollout, which has named it.
+    EarlierByName,
+}
+
+/// The place of an object in the order of the steps.
+type Rank = (u64, u64);
 
 /// The findings for all objects.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -202,48 +303,63 @@ pub struct Summary {
     pub unchanged: u32,
     /// The objects that fail alike on both revisions.
     pub broken: u32,
-    groups: BTreeMap<(Effect, String), Group>,
-    /// The uid of each changed object, after its fitness for a step.
-    changed: BTreeSet<(bool, Effect, (u64, u64), String)>,
+    /// The objects for which only the revision that they run lacks a permission.
+    pub denied: u32,
+    /// The uids of the objects that only the new revision fails for.
+    pub failing: BTreeSet<String>,
+    groups: BTreeMap<Topic, Group>,
+    /// The uid of each object that the new revision takes from the stable one, after its fitness for a step.
+    changed: BTreeSet<(bool, Option<Effect>, Rank, String)>,
+    /// The uids of [`first`](Self::first), each after its readiness.
+    first: BTreeSet<(bool, Rank, String)>,
 }
 
 impl Summary {
     /// Counts the object with this name and uid.
-    pub fn add(&mut self, name: &str, uid: &str, finding: Finding) {
+    pub fn add(&mut self, (name, uid): (&str, &str), running: Running, finding: Finding) {
         self.objects += 1;
         self.broken += u32::from(finding.is_broken);
+        self.denied += u32::from(finding.is_denied);
         self.unchanged += u32::from(finding.effects.is_empty() && !finding.is_broken);
-        let effects = || finding.effects.keys().map(|(effect, _)| *effect);
-        if let Some(gravest) = effects().min() {
-            let is_unfit = finding.is_unready || effects().any(|effect| effect == Effect::Failure);
-            // A canary defers deletions, so a restart shows more.
-            let shown = match gravest {
-                Effect::Delete => effects()
-                    .find(|effect| *effect != Effect::Delete)
-                    .unwrap_or(Effect::Create),
-                other => other,
-            };
-            self.changed
-                .insert((is_unfit, shown, position(uid), uid.to_owned()));
+        (self.failing).extend(finding.error.is_some().then(|| uid.to_owned()));
+        let effects = || finding.effects.keys().map(|topic| topic.effect);
+        // A step defers deletions, so a restart shows more.
+        let shown = effects().find(|effect| *effect != Effect::Delete);
+        let is_unfit = finding.is_unready || finding.error.is_some();
+        match running {
+            Running::Stable if finding.effects.is_empty() => {}
+            Running::Stable => {
+                let shown = shown.or(Some(Effect::Create));
+                (self.changed).insert((is_unfit, shown, position(uid), uid.to_owned()));
+            }
+            Running::Earlier if !finding.is_unready => {
+                (self.changed).insert((is_unfit, None, position(uid), uid.to_owned()));
+            }
+            Running::Earlier | Running::EarlierByName => {
+                (self.first).insert((!finding.is_unready, position(uid), uid.to_owned()));
+            }
         }
-        for (key, paths) in finding.effects {
-            let group = self.groups.entry(key).or_default();
+        for (topic, paths) in finding.effects {
+            let is_failure = topic.effect == Effect::Failure;
+            let group = self.groups.entry(topic).or_default();
             group.objects += 1;
-            keep_first(&mut group.paths, paths);
+            keep_first(
+                &mut group.paths,
+                paths.into_iter().map(|it| (rank_of(&it), it)),
+            );
             keep_first(&mut group.examples, [name.to_owned()]);
+            if is_failure && group.examples.first().is_some_and(|first| first == name) {
+                group.error.clone_from(&finding.error);
+            }
         }
     }
 
-    /// Returns the groups with their effects and kinds, the gravest first. Of very many kinds, it returns the most frequent.
+    /// Returns the groups with their topics, the gravest first. Of very many kinds, it returns the most frequent.
     #[must_use]
-    pub fn groups(&self) -> Vec<(Effect, &str, &Group)> {
-        let mut all = Vec::from_iter(
-            self.groups
-                .iter()
-                .map(|((effect, kind), group)| (*effect, kind.as_str(), group)),
-        );
-        all.sort_by_key(|(effect, _, group)| (*effect, std::cmp::Reverse(group.objects)));
-        let by_effect = all.chunk_by(|one, other| one.0 == other.0);
+    pub fn groups(&self) -> Vec<(&Topic, &Group)> {
+        let mut all = Vec::from_iter(&self.groups);
+        all.sort_by_key(|(topic, group)| (topic.effect, std::cmp::Reverse(group.objects)));
+        let by_effect = all.chunk_by(|one, other| one.0.effect == other.0.effect);
         Vec::from_iter(
             by_effect
                 .flat_map(|groups| groups.iter().take(MAX_KINDS))
@@ -251,17 +367,22 @@ impl Summary {
         )
     }
 
-    /// Returns the uids of the changed objects that best show whether the upgrade works. Among equals, those come first that the smallest
-    /// canary has anyway.
+    /// Returns the uids of the objects that best show whether the upgrade works. Those of an earlier rollout lead. Among equals, those come
+    /// first that the smallest canary has anyway.
     pub fn witnesses(&self) -> impl Iterator<Item = &str> {
         let has_fit = self.changed.first().is_some_and(|(is_unfit, ..)| !is_unfit);
         (self.changed.iter())
             .filter(move |(is_unfit, ..)| *is_unfit != has_fit)
             .map(|(.., uid)| uid.as_str())
     }
+
+    /// Returns the uids of an earlier rollout's objects that are unready, and then those that no percentage would take first.
+    pub fn first(&self) -> impl Iterator<Item = &str> {
+        self.first.iter().map(|(.., uid)| uid.as_str())
+    }
 }
 
-fn keep_first(all: &mut BTreeSet<String>, added: impl IntoIterator<Item = String>) {
+fn keep_first<T: Ord>(all: &mut BTreeSet<T>, added: impl IntoIterator<Item = T>) {
     all.extend(added);
     while all.len() > MAX_EXAMPLES {
         all.pop_last();
@@ -281,7 +402,10 @@ mod tests {
             verb: *verb,
             kind: (*kind).into(),
             object: format!("{kind} a"),
-            template: template_of("apps", kind),
+            restarting: restarting_paths("apps", kind),
+            replicas: (fields.iter().find(|(path, _)| *path == REPLICAS))
+                .map(|(_, count)| [2, count.parse().unwrap()]),
+            stays: false,
             fields: fields
                 .iter()
                 .map(|(path, value)| ((*path).into(), (*value).into()))
@@ -296,7 +420,7 @@ mod tests {
 
     fn effects(stable: &Plan, new: &Plan) -> String {
         let effects = Finding::of(stable, new).effects.into_iter();
-        let texts = effects.map(|((effect, kind), paths)| {
+        let texts = effects.map(|(Topic { effect, kind, .. }, paths)| {
             format!("{effect:?} {kind}{}", String::from_iter(paths))
         });
         Vec::from_iter(texts).join("; ")
@@ -307,6 +431,7 @@ mod tests {
         let set = |verb, fields| plan(&[(verb, "StatefulSet", fields)], End::Complete);
         let nothing = plan(&[], End::Complete);
         let restart = format!("Restart StatefulSet{IMAGE}");
+        let fewer = "Restart StatefulSet/spec/replicas";
         let (drift, both) = (
             &[("/spec/replicas", "3")],
             &[("/spec/replicas", "3"), (IMAGE, "2")],
@@ -318,6 +443,16 @@ mod tests {
                 "Update StatefulSet/spec/replicas",
             ),
             (&set(Verb::Update, drift), &set(Verb::Update, drift), ""),
+            (&nothing, &set(Verb::Update, &[(REPLICAS, "1")]), fewer),
+            (&set(Verb::Update, drift), &nothing, fewer),
+            (
+                &nothing,
+                &set(
+                    Verb::Update,
+                    &[("/spec/updateStrategy/type", "RollingUpdate")],
+                ),
+                "Restart StatefulSet/spec/updateStrategy/type",
+            ),
             (
                 &set(Verb::Update, drift),
                 &set(Verb::Update, both),
@@ -359,6 +494,7 @@ mod tests {
         let failed = |signature: &str| End::Failed {
             kind: "HandlerError",
             signature: signature.into(),
+            message: String::new(),
         };
         for (stable, new, expected) in [
             (End::Incomplete, End::Incomplete, "Unknown "),
@@ -370,7 +506,7 @@ mod tests {
             let (stable, new) = (plan(&[], stable), plan(&[], new));
             assert_eq!(effects(&stable, &new), expected);
             let mut summary = Summary::default();
-            summary.add("a", "a", Finding::of(&stable, &new));
+            summary.add(("a", "a"), Running::Stable, Finding::of(&stable, &new));
             assert_eq!(summary.unchanged, 0);
         }
     }
@@ -396,7 +532,7 @@ mod tests {
             ("unready", &unready, &restart),
             ("restarted", &nothing, &restart),
         ] {
-            summary.add(name, name, Finding::of(stable, new));
+            summary.add((name, name), Running::Stable, Finding::of(stable, new));
         }
         assert!(summary.witnesses().eq(["restarted", "updated"]));
         assert_eq!(

@@ -1,5 +1,7 @@
 //! The stages of a rollout, and the decision to leave one.
 
+use std::time::Duration;
+
 use crate::canary::{CanaryDecision, CanaryPolicy, CanaryProgress};
 use crate::time::Timestamp;
 
@@ -10,7 +12,7 @@ pub enum Stage {
     Pending,
     /// It handles the objects of the step with this number. The first is 1.
     Step(usize),
-    /// It handles all objects.
+    /// It handles all objects, and they have passed.
     Promoted,
 }
 
@@ -46,8 +48,6 @@ pub struct Census {
     pub unready: u32,
     /// One of those, and what it waits for.
     pub example: Option<String>,
-    /// The objects whose sets wait only for the promotion.
-    pub deferred: u32,
     /// The best object to add. A host names one only while none of its own is fit.
     pub spare: Option<Spare>,
 }
@@ -61,7 +61,6 @@ impl Census {
             named: self.named.saturating_add(other.named),
             unready: self.unready.saturating_add(other.unready),
             example: self.example.or(other.example),
-            deferred: self.deferred.saturating_add(other.deferred),
             spare: (self.spare.into_iter().chain(other.spare)).min_by_key(|spare| !spare.is_fit),
         }
     }
@@ -80,6 +79,8 @@ pub struct Evidence<'a> {
     pub reserve: Option<&'a str>,
     /// What the step waits for.
     pub goal: Goal,
+    /// True if a person has chosen the objects of the step, so that the hosts add none.
+    pub is_chosen: bool,
 }
 
 /// What a canary must reach, beyond its duration and one success.
@@ -91,6 +92,8 @@ pub enum Goal {
     Readiness,
     /// Both, because an idle machine is ready without having called a handler.
     RunsAndReadiness,
+    /// The readiness of all objects, after at least this time. This is the last step, in which nobody moves back.
+    Completion(Duration),
 }
 
 /// What follows from the [`Evidence`].
@@ -115,44 +118,52 @@ impl Evidence<'_> {
         let CanaryProgress { counts, objects } = self.progress;
         let has_objects =
             objects.is_some_and(|objects| objects.total > 0) || self.census.spare.is_some();
-        let is_deferred = self.goal != Goal::Runs && self.census.deferred > 0;
         // The run of a deleted object does not show that its set would have become ready.
         let is_empty = self.goal != Goal::Runs && objects.is_some_and(|objects| objects.total == 0);
-        has_objects && (is_empty || counts.runs <= counts.faults) && !is_deferred
+        has_objects && (is_empty || counts.runs <= counts.faults)
     }
 
     /// Decides about a canary or a step that started at `started_at`.
     #[must_use]
     pub fn verdict(&self, policy: &CanaryPolicy, started_at: Timestamp, now: Timestamp) -> Verdict {
         let by_runs = policy.decide(self.progress, started_at, now);
+        let is_over = now >= started_at.after(policy.duration);
+        if let Goal::Completion(minimum) = self.goal {
+            let is_settled = self.progress.objects.is_some() && now >= started_at.after(minimum);
+            return match self.census.unready {
+                0 if is_settled => Verdict::Pass,
+                1.. if is_over || by_runs == CanaryDecision::RollBack => Verdict::Halt,
+                _ => Verdict::Wait,
+            };
+        }
         if by_runs == CanaryDecision::RollBack {
             return Verdict::RollBack;
         }
-        if let (Some(_), Some(uid), 0) = (self.progress.objects, self.reserve, self.census.named) {
+        if let Some(uid) = self.missing_object().filter(|_| !self.is_chosen) {
             return Verdict::Add(uid.to_owned());
         }
-        if let (Some(objects), Some(spare)) = (self.progress.objects, &self.census.spare)
-            && self.lacks_success()
-            && self.census.fit == 0
-            && (spare.is_fit || objects.total == 0)
-        {
-            return Verdict::Add(spare.uid.clone());
-        }
-        let is_over = now >= started_at.after(policy.duration);
         let has_runs = self.goal == Goal::Readiness || by_runs == CanaryDecision::Promote;
         let is_unready = self.goal != Goal::Runs && self.census.unready > 0;
-        match (is_over, is_unready) {
+        let is_hopeless = self.is_chosen && self.progress.objects.is_some() && self.lacks_success();
+        match (is_over, is_unready || is_hopeless && self.census.fit == 0) {
             (true, true) => Verdict::Halt,
             (true, false) if has_runs && !self.is_held && !self.lacks_success() => Verdict::Pass,
             _ => Verdict::Wait,
         }
     }
+
+    /// Returns the uid of another object, if none of the canary's own can show that it works.
+    fn missing_object(&self) -> Option<&str> {
+        let objects = self.progress.objects?;
+        let spare = (self.census.spare.as_ref()).filter(|spare| {
+            self.lacks_success() && self.census.fit == 0 && (spare.is_fit || objects.total == 0)
+        });
+        (self.reserve.filter(|_| self.census.named == 0)).or(spare.map(|spare| &*spare.uid))
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
     use crate::canary::{Fraction, RunCounts};
     use crate::queue::CanaryObjects;
@@ -174,6 +185,7 @@ mod tests {
             is_held: false,
             reserve: None,
             goal,
+            is_chosen: false,
         };
         evidence.verdict(&policy, Timestamp::default(), Timestamp::default())
     }
@@ -213,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn a_step_waits_for_every_set_unless_that_waits_for_the_promotion() {
+    fn a_step_waits_for_every_set_and_the_last_one_only_halts() {
         let unready = Census {
             fit: 30,
             unready: 1,
@@ -224,14 +236,10 @@ mod tests {
             verdict(Goal::Readiness, [30, 1, 29, 0], &unready),
             Verdict::Halt
         );
-        let deferred = Census {
-            fit: 1,
-            deferred: 1,
-            ..Census::default()
-        };
-        assert_eq!(verdict(Goal::Runs, [1, 1, 0, 0], &deferred), Verdict::Wait);
+        let last = Goal::Completion(Duration::ZERO);
+        assert_eq!(verdict(last, [30, 0, 30, 9], &unready), Verdict::Halt);
         assert_eq!(
-            verdict(Goal::Readiness, [1, 1, 0, 0], &deferred),
+            verdict(last, [30, 0, 30, 9], &Census::default()),
             Verdict::Pass
         );
     }

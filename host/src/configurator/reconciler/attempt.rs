@@ -10,14 +10,16 @@ use futures::future::BoxFuture;
 use kube::ResourceExt as _;
 
 use super::check::check;
-use super::load::{Earlier, LoadedConfigurator, load};
+use super::load::{Earlier, LoadedConfigurator, load, predecessor_missing, recorder};
 use super::source_code::keep_texts;
 use super::{pin, source};
 use crate::configurator::status::Refusal;
 use crate::declaration::FlowSet;
 use crate::host_context::HostContext;
 use crate::rollout::canary;
+use crate::rollout::earlier::{EarlierRevision, StoredStages};
 use crate::rollout::last_good::{AllRecords, Doubt, LastGoodRevision, LastGoodStore, Record};
+use crate::rollout::pinned_modules::PinnedModules;
 use crate::rollout::version::Identity;
 use crate::telemetry::metrics::Series;
 use crate::telemetry::report::reason::Reason;
@@ -37,6 +39,9 @@ pub(super) struct Attempt {
     pub(super) in_use: Vec<String>,
     pub(super) worker: Worker,
     pub(super) has_webhooks: bool,
+    pub(super) stages: StoredStages,
+    /// The names of the revisions of rollouts that this host runs.
+    pub(super) running: Vec<String>,
 }
 
 /// The result of an attempt.
@@ -75,6 +80,7 @@ impl Attempt {
     pub(super) async fn run(self) -> LoadResult {
         let (mut version, mut edited, mut record) = (Ok(None), None, None);
         let (host, resource) = (&*self.host, &self.resource);
+        canary::end_rollback(&host.client, resource).await;
         let loading = async {
             // The host sends no request on behalf of a Configurator that is not allowed to run.
             let checked = check(host, &self.flows, resource).await?;
@@ -124,7 +130,11 @@ impl Attempt {
             if let Some(refusal) = unread.filter(|_| !loaded.as_ref().is_ok_and(is_stable)) {
                 return Err(loaded.err().filter(|own| own.is_denial).unwrap_or(refusal));
             }
-            let loaded = loaded?;
+            let mut loaded = loaded?;
+            if !is_stable(&loaded) {
+                self.load_earlier(resource, &mut loaded, &mut record)
+                    .await?;
+            }
             if needs_stable && last.is_none() && record.is_none() {
                 self.check_restored(&identity(&loaded)).await?;
             }
@@ -158,6 +168,30 @@ impl Attempt {
             record,
             fallback,
         }
+    }
+
+    /// Loads the revisions that objects keep beside the loaded one.
+    async fn load_earlier(
+        &self,
+        declared: &resource::Configurator,
+        loaded: &mut LoadedConfigurator,
+        record: &mut Option<Record>,
+    ) -> Result<(), Refusal> {
+        let digest = loaded.module.digest().to_string();
+        let identity = Identity::new(declared, &digest, &declared.spec.parameters);
+        let mut wanted = self.stages.beside(&identity);
+        wanted.retain(|it| canary::is_gradual(declared) && !self.running.contains(&it.revision));
+        for earlier in wanted {
+            if record.is_none() {
+                *record = self.read_record().await?;
+            }
+            let recorder = recorder(&self.host, &loaded.configurator);
+            let modules = PinnedModules::new(&self.host, declared, recorder);
+            let found = EarlierRevision::load(&earlier, record.as_ref(), &modules).await;
+            let missing = |why: String| predecessor_missing(declared, &digest, "is new", &why);
+            loaded.earlier.push(found.map_err(missing)?);
+        }
+        Ok(())
     }
 
     async fn read_record(&self) -> Result<Option<Record>, Refusal> {
@@ -265,17 +299,13 @@ impl Attempt {
             stable: Some(revision.stable.digest()),
             last: None,
         };
-        match async {
-            load(
-                host,
-                check(host, &flows, &declared).await?,
-                &declared,
-                earlier,
-            )
-            .await
-        }
-        .await
-        {
+        let loading = async {
+            let checked = check(host, &flows, &declared).await?;
+            let mut loaded = load(host, checked, &declared, earlier).await?;
+            (self.load_earlier(&declared, &mut loaded, &mut Some(record.clone()))).await?;
+            Ok(loaded)
+        };
+        match loading.await {
             Ok(loaded) => Fallback::Loaded(Box::new(StoredGeneration {
                 declared,
                 flows,

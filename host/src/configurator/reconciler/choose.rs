@@ -16,6 +16,7 @@ use super::load::{LoadedConfigurator, predecessor_missing};
 use super::{Reconciler, pin};
 use crate::configurator::status::Refusal;
 use crate::rollout::canary::{self, ROLLBACK_REVISION_ANNOTATION};
+use crate::rollout::earlier::EarlierRevision;
 use crate::rollout::last_good::Record;
 use crate::rollout::version::{Identity, Inline, Version, merged, revision_of};
 use crate::telemetry::report::reason::Reason;
@@ -110,6 +111,7 @@ impl Reconciler {
         });
         let rollout = RolloutStatus {
             revision: identity.name().to_owned(),
+            module_digest: identity.digest.clone(),
             from: from
                 .as_ref()
                 .map(Identity::name)
@@ -121,6 +123,11 @@ impl Reconciler {
         let is_promoted = (self.rollouts.stored_for(&rollout))
             .is_some_and(|stored| stored.stage == StageStatus::Promoted);
         let ceiling = Some(&*self.admission.policy().ceiling);
+        let fits =
+            |module: &Module| check_handlers(&loaded.configurator, ceiling, None, module).is_ok();
+        let known = Vec::from_iter(self.rollouts.revisions().chain(loaded.earlier.clone()));
+        let kept = self.rollouts.stages().beside(&identity);
+        let is_kept = |known: &&EarlierRevision| kept.iter().any(|it| it.revision == known.name);
         let class = match &stable {
             None => Stable::None,
             Some(stable)
@@ -131,11 +138,8 @@ impl Reconciler {
                 Stable::Lost
             }
             Some(_) if rollout.from == rollout.revision || is_promoted => Stable::Same,
-            Some(stable)
-                if check_handlers(&loaded.configurator, ceiling, None, &stable.module).is_err() =>
-            {
-                Stable::Unfit
-            }
+            Some(stable) if !fits(&stable.module) => Stable::Unfit,
+            Some(_) if !(known.iter().filter(is_kept)).all(|it| fits(&it.module)) => Stable::Unfit,
             Some(_) => Stable::Other,
         };
         let is_approved = spec.approved == Some(rollout.approval());

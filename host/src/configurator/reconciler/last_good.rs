@@ -20,7 +20,7 @@ use crate::declaration::{FlowSet, Flows, format_bytes};
 use crate::host_context::HostContext;
 use crate::rollout::last_good::modules::KeptModules;
 use crate::rollout::last_good::parameters::OwnParameters;
-use crate::rollout::last_good::{KeptModule, LastGoodRevision, Record, add_rejected};
+use crate::rollout::last_good::{KeptModule, KeptRevision, LastGoodRevision, Record, add_rejected};
 use crate::rollout::version::revision_of;
 use crate::shards::{Permit, Shards};
 use crate::watching::mailbox::take_output;
@@ -44,6 +44,8 @@ pub(super) struct LastGood {
     canary: Option<String>,
     /// The revision that the hosts rehearse or roll out, as of the same time.
     pending: Option<String>,
+    /// The revisions of interrupted rollouts, as of the same time.
+    earlier: Vec<KeptRevision>,
     /// Whether this host has had a worker. One that only serves the webhooks of a revision ends no doubt about it.
     has_run: bool,
     pub(super) rejected: Vec<RolledBackStatus>,
@@ -82,6 +84,7 @@ struct Update {
     parameters: OwnParameters,
     /// The revision that the hosts rehearse or roll out.
     pending: Option<String>,
+    earlier: Vec<KeptRevision>,
 }
 
 impl LastGood {
@@ -95,7 +98,7 @@ impl LastGood {
             .loaded
             .iter()
             .flat_map(|loaded| loaded.additional.values());
-        modules
+        (modules.chain(self.earlier.iter().map(|earlier| &earlier.module)))
             .map(|module| module.digest().to_owned())
             .chain(self.canary.clone())
     }
@@ -171,11 +174,13 @@ impl Reconciler {
             if self.worker.is_none() {
                 own.canary = revision.canary_digest().map(str::to_owned);
                 own.pending.clone_from(&revision.pending);
+                own.earlier.clone_from(&revision.earlier);
             }
             for module in [revision.stable]
                 .into_iter()
                 .chain(revision.canary)
                 .chain(revision.previous)
+                .chain(revision.earlier.into_iter().map(|earlier| earlier.module))
             {
                 if own.find(module.digest()).is_none() {
                     own.known.push(module);
@@ -194,6 +199,18 @@ impl Reconciler {
             own.canary = running.map(|canary| canary.candidate.digest().to_string());
             let candidate = self.rollouts.candidate.as_ref();
             own.pending = candidate.and_then(|candidate| candidate.identity.revision.clone());
+            let spec = &self.desired.borrow().spec.module;
+            let earlier = self.rollouts.earlier.revisions.iter().map(|revision| {
+                let digest = revision.module.digest().to_string();
+                let kept = own.earlier.iter().map(|earlier| &earlier.module);
+                let known = (own.known.iter().chain(kept)).find(|it| it.digest() == digest);
+                KeptRevision {
+                    name: revision.name.clone(),
+                    module: known.map_or_else(|| KeptModule::new(spec, &digest), Clone::clone),
+                    parameters: BTreeMap::clone(&revision.inline),
+                }
+            });
+            own.earlier = earlier.collect();
         }
         let candidate =
             (self.rollouts.candidate.as_ref()).map(|candidate| candidate.identity.digest.clone());
@@ -239,6 +256,7 @@ impl Reconciler {
             rejected: own.rejected.clone(),
             parameters,
             pending: own.pending.clone(),
+            earlier: own.earlier.clone(),
         })
     }
 
@@ -377,6 +395,7 @@ impl Update {
                 previous,
                 parameters: None,
                 pending: self.pending,
+                earlier: self.earlier,
             };
             exported = Some(
                 kept.describe(&mut revision, &earlier, &policy.modules)

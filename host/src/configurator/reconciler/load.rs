@@ -30,6 +30,7 @@ use crate::machine::state_schema;
 use crate::parameters::{ParameterSources, SourcedParameters};
 use crate::recording::Recorder;
 use crate::rollout::canary;
+use crate::rollout::earlier::EarlierRevision;
 use crate::rollout::last_good::LastGoodRevision;
 use crate::rollout::pinned_modules::PinnedModules;
 use crate::telemetry::observer::Notice;
@@ -44,6 +45,8 @@ pub(super) struct LoadedConfigurator {
     pub(super) fallback_reason: Option<String>,
     /// The module that ran before the host started, if the loaded module will be a canary.
     pub(super) stable: Option<Arc<Module>>,
+    /// The revisions of interrupted rollouts that this host did not run.
+    pub(super) earlier: Vec<EarlierRevision>,
     pub(super) configurator: Configurator,
     pub(super) module: Arc<Module>,
     /// The texts of the loaded modules, as far as the spec declares them. The main one comes first.
@@ -196,6 +199,7 @@ pub(super) async fn load(
         admitted_by: policy.modules.clone(),
         fallback_reason,
         stable,
+        earlier: Vec::new(),
         configurator,
         module,
         watched,

@@ -86,6 +86,7 @@ pub(crate) async fn load(
     check_state(&host.client, &configurator, &resource).await?;
     let labels = Selector::try_from(declared.spec.watch.label_selector.clone());
     Ok(PreviewConfigurator {
+        sends_reads: false,
         has_other_module: is_staged && shows_rollout
             || status.is_some_and(|status| status.canary.is_some())
             || configurator

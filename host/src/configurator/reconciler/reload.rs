@@ -111,6 +111,8 @@ impl Reconciler {
                 Some(_) => Worker::Running,
             },
             has_webhooks: self.webhooks.is_some(),
+            stages: self.rollouts.stages(),
+            running: Vec::from_iter(self.rollouts.revisions().map(|it| it.name)),
         };
         self.loads.current = Some(in_background(attempt.run().boxed()));
         self.status_reporter.schedule_write();
@@ -248,8 +250,11 @@ impl Reconciler {
                     if choice.stable.is_some() {
                         self.roll_out(&declared, loaded, choice).await;
                     } else {
+                        let earlier = std::mem::take(&mut loaded.earlier);
+                        let known = self.rollouts.revisions().chain(earlier).collect();
                         self.end_rollout(self.observed.rolled_back.clone());
                         self.replace(&declared, loaded, choice.loaded).await;
+                        self.keep_earlier(&choice.identity, known, true);
                     }
                     self.share_cache_with_webhooks();
                 }

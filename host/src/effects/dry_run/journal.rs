@@ -2,9 +2,9 @@
 
 use configurator_core::digest::digest_of;
 use configurator_core::fault::Fault;
-use configurator_core::rollout::rehearsal::{End, Plan, Verb, Write, template_of};
+use configurator_core::rollout::rehearsal::{End, Plan, REPLICAS, Verb, Write, restarting_paths};
 use parking_lot::{Mutex, MutexGuard};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::change::{Approximation, Change, ChangeAction, FieldChange};
 use crate::telemetry::redaction::Redactor;
@@ -18,6 +18,8 @@ struct State {
     changes: Vec<Change>,
     /// The same changes, as a rehearsal compares them.
     writes: Vec<Write>,
+    /// The number of changes that earlier runs of this plan have made.
+    earlier: usize,
     is_incomplete: bool,
     has_outage: bool,
     notes: Vec<String>,
@@ -35,6 +37,15 @@ pub(crate) enum Target<'a> {
     Object(&'a str, &'a str),
     /// Something else, with its noun.
     Other(&'static str),
+    /// A status, or the record of a chart. It is no effect of an upgrade.
+    Bookkeeping,
+}
+
+/// The length of a journal.
+#[derive(Clone, Copy)]
+pub(crate) struct Mark {
+    lengths: [usize; 3],
+    is_incomplete: bool,
 }
 
 impl Journal {
@@ -47,6 +58,13 @@ impl Journal {
         approximate: Option<Approximation>,
     ) {
         let mut state = self.state();
+        let mut earlier = state.changes.iter().take(state.earlier);
+        // The fields of a Secret are hidden, and so say nothing about a repetition.
+        if unredacted.is_none()
+            && earlier.any(|it| (it.action, &it.object, &it.fields) == (action, &object, &fields))
+        {
+            return;
+        }
         let verb = match action {
             ChangeAction::Create => Some(Verb::Create),
             ChangeAction::Update | ChangeAction::Adopt | ChangeAction::Release => {
@@ -70,17 +88,24 @@ impl Journal {
                 digest_of([json!([field.after]).to_string().as_bytes()]),
             )
         });
-        let (kind, template) = match target {
-            Target::Object(group, kind) => (kind, template_of(group, kind)),
-            Target::Other(noun) => (noun, None),
+        let effect = match target {
+            Target::Object(group, kind) => Some((kind, restarting_paths(group, kind))),
+            Target::Other(noun) => Some((noun, &[][..])),
+            Target::Bookkeeping => None,
         };
-        state.writes.extend(verb.map(|verb| Write {
+        let replicas = fields.iter().find(|field| field.path == REPLICAS);
+        // A Scale omits the count 0.
+        let count = |count: &Option<Value>| count.as_ref().and_then(Value::as_u64).unwrap_or(0);
+        let write = verb.zip(effect).map(|(verb, (kind, restarting))| Write {
             verb,
             kind: kind.to_owned(),
             object: object.clone(),
-            template,
+            restarting,
+            replicas: replicas.map(|field| [&field.before, &field.after].map(count)),
+            stays: false,
             fields: compared.collect(),
-        }));
+        });
+        state.writes.extend(write);
         let reason = state
             .reason
             .clone()
@@ -104,8 +129,39 @@ impl Journal {
     pub(crate) fn count_as_deletion(&self, object: &str) {
         let writes = &mut self.state().writes;
         for write in writes.iter_mut().filter(|write| write.object == object) {
-            write.verb = Verb::Delete;
+            (write.verb, write.stays) = (Verb::Delete, true);
         }
+    }
+
+    /// Starts a further run, whose repetitions of earlier changes do not count.
+    pub(crate) fn begin_run(&self) -> Mark {
+        let mut state = self.state();
+        state.earlier = state.changes.len();
+        Mark {
+            lengths: [state.changes.len(), state.writes.len(), state.notes.len()],
+            is_incomplete: state.is_incomplete,
+        }
+    }
+
+    /// Returns whether the plan has written or sent anything since a mark.
+    pub(crate) fn has_written_since(&self, mark: Mark) -> bool {
+        let ([changes, writes, _], state) = (mark.lengths, self.state());
+        state.writes.len() > writes
+            || (state.changes.iter().skip(changes)).any(|it| it.action == ChangeAction::Send)
+    }
+
+    /// Forgets all that follows a mark.
+    pub(crate) fn truncate(&self, mark: Mark) {
+        let ([changes, writes, notes], mut state) = (mark.lengths, self.state());
+        state.changes.truncate(changes);
+        state.writes.truncate(writes);
+        state.notes.truncate(notes);
+        state.is_incomplete = mark.is_incomplete;
+    }
+
+    /// Notes that an object has changed during the plan, which makes the plan worthless.
+    pub(crate) fn on_race(&self) {
+        self.state().has_outage = true;
     }
 
     /// Adds a note on why the run may do more than the plan shows.
@@ -161,7 +217,10 @@ impl Journal {
 
     /// Adds a note, such as why the preview ends early.
     pub(crate) fn note(&self, note: impl Into<String>) {
-        self.state().notes.push(note.into());
+        let (note, notes) = (note.into(), &mut self.state().notes);
+        if !notes.contains(&note) {
+            notes.push(note);
+        }
     }
 
     /// Runs `work` and attributes its changes to `reason`.

@@ -1,6 +1,8 @@
 //! A Kubernetes sink that sends writes as dry runs. A *sink* is the part of the host that executes requests.
 
-use std::collections::{HashMap, HashSet};
+mod foresight;
+
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -26,6 +28,7 @@ use kube::api::ApiResource;
 use serde_json::{Value, json};
 use tokio::sync::Mutex;
 
+pub(crate) use self::foresight::{OpenEnd, name_of};
 use super::change::{Approximation, ChangeAction};
 use super::diff::diff_objects;
 use super::{Journal, Target, UnsentSink, dry_run_client};
@@ -36,15 +39,17 @@ const SUBRESOURCES: [&str; 2] = ["scale", "status"];
 /// The resources for which the server generates addresses, labels or volume names.
 const RESOURCES_WITH_GENERATED_FIELDS: [&str; 3] = ["jobs", "pods", "services"];
 
-/// A sink that sends writes as dry runs. A later `get` returns the planned object, but a `list` shows only stored objects.
+/// A sink that sends writes as dry runs. Later reads return the planned objects.
 pub(crate) struct DryRunKubernetes {
     sink: KubernetesSink,
     client: Client,
     journal: Arc<Journal>,
     /// The planned objects and subresources.
     planned: Mutex<HashMap<Key, PlannedObject>>,
-    /// The keys whose writes changed something.
-    changed: Mutex<HashSet<Key>>,
+    /// The keys whose writes changed something, with each replaced value and its successor.
+    changed: Mutex<HashMap<Key, Vec<(Value, Value)>>>,
+    /// The writes of the current run, and of the earlier ones.
+    requests: Mutex<(Vec<KubernetesRequest>, Vec<KubernetesRequest>)>,
 }
 
 /// The group, resource, namespace, name and subresource.
@@ -74,6 +79,7 @@ impl DryRunKubernetes {
             journal,
             planned: Mutex::default(),
             changed: Mutex::default(),
+            requests: Mutex::default(),
         }
     }
 
@@ -124,7 +130,7 @@ impl DryRunKubernetes {
         self.changed
             .lock()
             .await
-            .iter()
+            .keys()
             .any(|[_, plural, namespace, changed, _]| {
                 plural == resource && (namespace == name || changed == name)
             })
@@ -154,6 +160,12 @@ impl DryRunKubernetes {
     ) -> Result<SinkResponse, Fault> {
         let request = call.request();
         self.learn_secrets(request, request.body.iter().map(Document::to_value));
+        if let Some(PlannedObject::Created(object) | PlannedObject::Updated(object)) = &planned
+            && self.is_repeated(request).await
+        {
+            return response(Some(object), false);
+        }
+        self.requests.lock().await.0.push(request.clone());
         let is_created = matches!(planned, Some(PlannedObject::Created(_)));
         let effect = match (planned, request.verb) {
             (Some(PlannedObject::Deleted), KubernetesVerb::Delete) => {
@@ -192,10 +204,12 @@ impl DryRunKubernetes {
             Some(object) => PlannedObject::Updated(object),
         };
         let key = key_of(request, request.subresource.as_deref());
-        self.changed
-            .lock()
-            .await
-            .extend(changed.then(|| key.clone()));
+        if changed {
+            let fields = (effect.after.iter())
+                .flat_map(|after| diff_objects(effect.before.as_ref(), after, is_secret(request)));
+            let replaced = fields.filter_map(|field| field.before.zip(field.after));
+            (self.changed.lock().await.entry(key.clone()).or_default()).extend(replaced);
+        }
         self.planned.lock().await.insert(key, planned);
         response(effect.after.as_ref().or(effect.before.as_ref()), changed)
     }
@@ -361,7 +375,10 @@ impl DryRunKubernetes {
         };
         let secret = effect.after.as_ref().filter(|_| is_secret(request));
         let unredacted = secret.map(|after| diff_objects(effect.before.as_ref(), after, false));
-        let target = (Target::Object(&request.group, kind), object.to_string());
+        let target = match request.subresource.as_deref() {
+            Some("status") => (Target::Bookkeeping, object.to_string()),
+            _ => (Target::Object(&request.group, kind), object.to_string()),
+        };
         self.journal
             .record(action, target, (fields, unredacted), effect.approximate);
         if let (Some(before), Some(after)) = (&effect.before, &effect.after)
@@ -429,7 +446,10 @@ impl Sink for DryRunKubernetes {
                 Ok(response)
             }
             (KubernetesVerb::Get | KubernetesVerb::List, _) => {
-                let response = self.sink.execute(operation, scope).await?;
+                let mut response = self.sink.execute(operation, scope).await?;
+                if request.verb == KubernetesVerb::List {
+                    self.show_planned(request, &mut response).await;
+                }
                 self.learn_secrets(
                     request,
                     response.query_objects.iter().map(Document::to_value),

@@ -16,14 +16,21 @@ use super::change::{Approximation, ChangeAction};
 pub(crate) struct SecretOverlay {
     store: Arc<dyn SecretStore>,
     journal: Arc<Journal>,
+    is_of_chart: bool,
     /// The planned writes, and the first answer for each other name, so that a run in progress causes no conflict. `None` marks an
     /// absent secret.
     known: Mutex<BTreeMap<String, Option<Secret>>>,
 }
 
 impl SecretOverlay {
-    pub(crate) fn new(store: Arc<dyn SecretStore>, journal: Arc<Journal>) -> Self {
+    /// `is_of_chart` is true if the only handler is the host's own for charts, whose secrets are its records.
+    pub(crate) fn new(
+        store: Arc<dyn SecretStore>,
+        journal: Arc<Journal>,
+        is_of_chart: bool,
+    ) -> Self {
         Self {
+            is_of_chart,
             store,
             journal,
             known: Mutex::default(),
@@ -37,7 +44,10 @@ impl SecretOverlay {
             self.journal.record(
                 action,
                 (
-                    super::Target::Other("secret-store secret"),
+                    match self.is_of_chart {
+                        true => super::Target::Bookkeeping,
+                        false => super::Target::Other("secret-store secret"),
+                    },
                     format!("secret-store secret {name}"),
                 ),
                 (Vec::new(), None),
@@ -140,7 +150,7 @@ mod tests {
         let value = |text: &str| Document::of(&text).unwrap();
         let store = Arc::new(EmbeddedSecretStore::memory(&SealingKey::random().unwrap()));
         store.create("record", value("old")).await.unwrap();
-        let overlay = SecretOverlay::new(store.clone(), Arc::default());
+        let overlay = SecretOverlay::new(store.clone(), Arc::default(), false);
         let version = overlay.get("record").await.unwrap().unwrap().version;
         store
             .update("record", version, value("real"))

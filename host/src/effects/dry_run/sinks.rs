@@ -12,7 +12,7 @@ use configurator_sinks::{Scope, Sink};
 use super::change::{Approximation, ChangeAction};
 use super::{Journal, Target};
 
-/// A sink that records each request without sending it, because even an HTTP `GET` may have side effects.
+/// A sink that records each request without sending it.
 pub(crate) struct UnsentSink(pub(crate) Arc<Journal>);
 
 #[async_trait]

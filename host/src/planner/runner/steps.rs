@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use configurator_core::fault::Fault;
 use configurator_core::plan::{Failure, Plan};
+use configurator_core::rollout::steps::Trial;
 use configurator_core::run::{Call, Finish, Pause, Run, SetOutcome, SetRequest, Step};
 use configurator_core::time::Timestamp;
 use configurator_sinks::response_budget::{PausedResponses, RunResponses};
@@ -62,7 +63,7 @@ impl<'a> PreviewRun<'a> {
             yields: self.yields,
             client: &runner.client,
             resource: &runner.loaded.resource,
-            is_canary: false,
+            trial: Trial::Over,
             journal: Some(&runner.journal),
         })
     }
@@ -77,7 +78,7 @@ impl Performer for PreviewRun<'_> {
     }
 
     fn now(&self) -> Timestamp {
-        self.runner.now
+        self.runner.now()
     }
 
     fn before_step(&mut self, _: &Step) {
@@ -99,7 +100,7 @@ impl Performer for PreviewRun<'_> {
         runner
             .journal
             .learn(|redactor| drop(redactor.learn_from(&sources)));
-        Next::Continue(self.run.on_call(result, runner.now))
+        Next::Continue(self.run.on_call(result, runner.now()))
     }
 
     async fn execute_plan(&mut self, plan: &Plan) -> Next<Self::End> {
@@ -132,12 +133,14 @@ impl Performer for PreviewRun<'_> {
             .executor
             .preview(plan, sending, &runner.journal)
             .await;
+        let sources = Source::of_exchange(plan.steps.iter().map(|step| &step.request), &results);
+        (runner.journal).learn(|redactor| drop(redactor.learn_from(&sources)));
         runner.journal.redactor().errors(&mut results);
         self.refusals = results
             .iter()
             .filter_map(|result| result.error.clone())
             .collect();
-        Next::Continue(self.run.on_results(results, runner.now))
+        Next::Continue(self.run.on_results(results, runner.now()))
     }
 
     async fn reconcile(&mut self, request: &SetRequest) -> SetOutcome {
@@ -159,7 +162,7 @@ impl Performer for PreviewRun<'_> {
     }
 
     fn on_set(&mut self, outcome: SetOutcome) -> Step {
-        self.run.on_set(outcome, self.runner.now)
+        self.run.on_set(outcome, self.runner.now())
     }
 
     async fn pause(&mut self, pause: Pause) -> Next<Self::End> {

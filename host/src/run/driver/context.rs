@@ -122,7 +122,7 @@ impl RunContext {
             yields: matches!(self.call_mode, CallMode::Parallel),
             client: &self.client,
             resource: &self.resource,
-            is_canary: self.rollout.is_canary(run.module()),
+            trial: self.rollout.trial(run.module()),
             journal: None,
         }))
     }

@@ -4,7 +4,7 @@ use configurator_cluster::objects::{items, text};
 use configurator_core::time::Timestamp;
 use serde_json::{Map, Value, json};
 
-use crate::run::progress::{MAX_MESSAGE, Progress};
+use crate::run::progress::{Progress, abridged};
 use crate::telemetry::report::verdicts::conditions::{READY, RECONCILING, STALLED};
 use crate::telemetry::report::verdicts::to_kubernetes_time;
 
@@ -97,7 +97,7 @@ pub(super) fn update(
                 }
                 Progress::Failed(message) => (STALLED, "Failed", message.clone()),
             };
-            let message = String::from_iter(message.chars().take(MAX_MESSAGE));
+            let message = abridged(&message);
             conditions.extend([READY, RECONCILING, STALLED].map(|name| {
                 let value = if name == holding { "True" } else { "False" };
                 let unchanged = earlier.iter().find(|condition| {

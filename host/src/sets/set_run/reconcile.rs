@@ -15,6 +15,7 @@ use configurator_core::fault::{Fault, FaultKind, Reaction};
 use configurator_core::field;
 use configurator_core::graph::entry::OnExisting;
 use configurator_core::graph::plan::Pruning;
+use configurator_core::rollout::steps::Trial;
 use configurator_core::run::{RunMember, SetOutcome, SetRequest};
 use serde_json::{Value, json};
 
@@ -243,9 +244,11 @@ impl SetRun<'_> {
         };
         let (checked, change) = (desired.checked.clone(), change_of(desired, &object));
         set.is_partial = request.is_partial;
-        let keeps_members = self.context.is_canary || request.is_partial;
+        let trial = self.context.trial;
+        let keeps_members = !trial.prunes(options.prune_early) || request.is_partial;
         let pruning = match keeps_members {
-            true => Pruning::Suspended,
+            true if trial == Trial::Canary || request.is_partial => Pruning::Suspended,
+            true => Pruning::Postponed,
             false => {
                 let cache = self.context.executor.cache();
                 if cache.has_absences(run)

@@ -12,12 +12,14 @@ use crate::account::{
 use crate::app::{app, farewell};
 use crate::database::{database, drop_record};
 use crate::site::Site;
+use crate::upgrade::upgrade;
 
 mod account;
 mod app;
 mod database;
 mod reach;
 mod site;
+mod upgrade;
 
 configurator_sdk::module! {
     handlers: [
@@ -36,6 +38,7 @@ configurator_sdk::module! {
         reconciler!(rewrite),
         reconciler!(look),
         reconciler!(make),
+        reconciler!(upgrade),
         Handler::new("read", read).accepts(Accepts::Either),
         Handler::new("write", write).accepts(Accepts::Either),
         Handler::new("clean", clean).accepts(Accepts::Either),

@@ -54,7 +54,31 @@ fn check(shell: &Shell) -> Result<()> {
         assert_eq!(shell.run(identity)?, before);
     }
 
+    rehearse(shell)?;
     shell.run("kubectl delete postgres shop --timeout=2m; kubectl wait --for=delete secret/shop-web-login --timeout=2m; kubectl apply --server-side -f sample.yaml")?;
+    shell.until_prints(&sql("TABLE items"), "kept")?;
+    Ok(())
+}
+
+/// Publishes a handler with another probe. Only a rehearsal that asks the server gets as far as the StatefulSet.
+fn rehearse(shell: &Shell) -> Result<()> {
+    let rollout = |path: &str| {
+        format!("kubectl get configurator postgres -o 'jsonpath={{.status.rollout.{path}}}'")
+    };
+    shell.run(
+        r#"kubectl patch configurator postgres --type merge -p '{"spec": {"module": {"rollout": {"rehearse": {}}}}}'
+        sed -i 's/"timeoutSeconds": 5/"timeoutSeconds": 6/' postgres.py
+        kubectl kustomize . | kubectl apply --server-side -f -"#,
+    )?;
+    shell.until_prints(&rollout("stage"), "Held")?;
+    let effects = shell.run(&rollout("rehearsal.effects[*].effect"))?;
+    let status = shell.run("configurator status default/postgres || true")?;
+    assert_eq!(effects, "Restart", "{status}");
+    assert!(status.contains("readinessProbe/timeoutSeconds"), "{status}");
+    shell.run("configurator rollout approve default/postgres")?;
+    shell.until_prints(&rollout("stage"), "Promoted")?;
+    let probe = "kubectl get pod shop-postgres-0 -o 'jsonpath={..readinessProbe.timeoutSeconds}'";
+    shell.until_prints(probe, "6")?;
     shell.until_prints(&sql("TABLE items"), "kept")?;
     Ok(())
 }

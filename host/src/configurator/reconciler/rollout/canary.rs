@@ -4,31 +4,17 @@ use std::collections::BTreeSet;
 
 use configurator_core::canary::{CanaryPolicy, CanaryProgress};
 use configurator_core::count::counted;
-use configurator_core::rollout::stage::{Census, Evidence, Goal, Spare, Verdict};
-use configurator_core::time::Timestamp;
-use configurator_resource::{
-    CohortStatus, HostCanaryStatus, HostStatus, RolledBackStatus, StageStatus,
-};
+use configurator_core::rollout::stage::{Census, Evidence, Stage, Verdict};
+use configurator_resource::{CohortStatus, HostCanaryStatus, HostStatus, StageStatus};
 
-use super::candidate::Candidate;
+use super::Candidate;
 use crate::configurator::reconciler::Reconciler;
-use crate::rollout::canary::{self, Canary};
+use crate::rollout::canary::{self, Canary, awaits, census_of};
 use crate::rollout::hold;
 use crate::rollout::tally::MAX_NAMED;
-use crate::rollout::version::Identity;
 use crate::telemetry::observer::Notice;
 use crate::telemetry::report::{CohortReport, WorkerReport};
 use crate::worker::WorkerHandle;
-
-/// Returns the rollback of a version, if another host has made one.
-pub(super) fn rollback_among(
-    others: &[HostStatus],
-    version: &Identity,
-) -> Option<RolledBackStatus> {
-    let mut all = others.iter().filter_map(|other| other.rolled_back.as_ref());
-    all.find(|rolled_back| version.is_rejected_by(rolled_back))
-        .cloned()
-}
 
 impl Reconciler {
     /// Gives the canary the objects of its step, and reports on it. The leader also decides about it.
@@ -41,7 +27,7 @@ impl Reconciler {
         let Some((cohort, canary)) = &candidate.canary else {
             return;
         };
-        let (now, is_staged) = (self.host.clock.now(), candidate.spec().is_staged());
+        let (now, is_staged) = (self.host.clock.now(), candidate.stages.spec().is_staged());
         let local = local_status(candidate, worker, &self.observed.report);
         let others = Vec::from_iter(others.iter().cloned().map(|mut other| {
             let is_current = |found: &HostCanaryStatus| {
@@ -78,20 +64,19 @@ impl Reconciler {
                 .map(|host| census_of(host))
                 .fold(Census::default(), Census::merge),
             is_held: held.is_some(),
-            reserve: candidate.reserve(cohort),
-            goal: match (is_staged, worker.configurator.machine.is_some()) {
-                (false, _) => Goal::Runs,
-                (true, false) => Goal::Readiness,
-                (true, true) => Goal::RunsAndReadiness,
-            },
+            reserve: candidate.stages.reserve(cohort),
+            goal: (candidate.stages).goal(worker.configurator.machine.is_some()),
+            is_chosen: candidate.stages.is_chosen(),
         };
         let mut status = canary.status(progress, now);
         status.awaits = awaits(canary, &evidence, held, now);
         let is_paused = is_staged && candidate.basis.declared.spec.suspend;
-        // A step that starts its duration again is no healthier for that.
-        let stays_halted = candidate.proposed.stage == StageStatus::Halted
-            && (evidence.census.unready > 0 || progress.objects.is_none());
-        let is_deciding = is_leader && !is_paused && candidate.is_proposed(candidate.stage);
+        // A step that starts its duration again is no healthier for that, and needs its approval as before.
+        let stays = match candidate.stages.proposed.stage {
+            StageStatus::Halted => evidence.census.unready > 0 || progress.objects.is_none(),
+            stage => stage == StageStatus::Held,
+        };
+        let is_deciding = is_leader && !is_paused && candidate.stages.is_current();
         let verdict = is_deciding.then(|| evidence.verdict(&canary.policy, canary.started_at, now));
         let is_over =
             now >= canary.started_at.after(canary.policy.duration) && progress.objects.is_some();
@@ -106,11 +91,14 @@ impl Reconciler {
         if let Some(message) = rejection {
             return self.roll_back(candidate.identity.rejection(message));
         }
-        let halt = format!(
-            "{} not ready: {}",
-            counted(evidence.census.unready, "object"),
-            evidence.census.example.as_deref().unwrap_or_default()
-        );
+        let is_empty = evidence.census.fit == 0;
+        let halt = match &evidence.census.example {
+            Some(example) => format!(
+                "{} not ready: {example}",
+                counted(evidence.census.unready, "object")
+            ),
+            None => "no object that works; give one the labels of its selector".to_owned(),
+        };
         let current = (Some(status), Some(local), deadlock);
         // The status names the hold, so it changes whenever the hold does.
         let observed = &mut self.observed;
@@ -128,10 +116,8 @@ impl Reconciler {
             ) = current;
             self.status_reporter.schedule_write();
         }
-        if let Some(verdict) =
-            verdict.filter(|verdict| !(stays_halted && *verdict == Verdict::Wait))
-        {
-            self.act_on(verdict, &halt);
+        if let Some(verdict) = verdict.filter(|verdict| !(stays && *verdict == Verdict::Wait)) {
+            self.act_on(verdict, &halt, is_empty);
         }
     }
 
@@ -143,26 +129,28 @@ impl Reconciler {
             .is_none_or(|shards| counted.len() >= usize::from(shards.shard_count()))
     }
 
-    /// `halt` says what a halted step waits for.
-    fn act_on(&mut self, verdict: Verdict, halt: &str) {
+    /// `halt` says what a halted step waits for. `is_empty` is true if the step has no object that could pass it.
+    fn act_on(&mut self, verdict: Verdict, halt: &str, is_empty: bool) {
         let Some(candidate) = &mut self.rollouts.candidate else {
             return;
         };
-        candidate.propose(candidate.stage);
+        let stages = &mut candidate.stages;
+        stages.propose(stages.stage());
         match verdict {
             Verdict::Wait | Verdict::RollBack => {}
             Verdict::Halt => {
-                let proposed = &mut candidate.proposed;
-                proposed.stage = StageStatus::Halted;
-                proposed.message = format!("{}, which has halted with {halt}", proposed.message);
+                stages.halt(halt);
+                // Someone may label another object.
+                if let (Stage::Step(number), true) = (stages.stage(), is_empty) {
+                    stages.select(number);
+                }
             }
             Verdict::Add(uid) => {
-                candidate.proposed.added.push(uid);
-                candidate.proposed.added.sort_unstable();
+                stages.add(uid);
                 self.enter_step();
             }
-            Verdict::Pass if candidate.spec().is_staged() => {
-                candidate.propose_next(self.host.clock.now())
+            Verdict::Pass if stages.spec().is_staged() => {
+                stages.propose_next(self.host.clock.now())
             }
             Verdict::Pass => self.promote(),
         }
@@ -175,7 +163,7 @@ impl Reconciler {
             return;
         };
         let (Some(cohort), Some(policy)) = (
-            candidate.cohort(),
+            candidate.stages.cohort(),
             canary::policy(&candidate.basis.declared),
         ) else {
             return;
@@ -240,7 +228,7 @@ fn local_status(
             ..HostCanaryStatus::default()
         };
     };
-    let is_staged = candidate.spec().is_staged();
+    let is_staged = candidate.stages.spec().is_staged();
     HostCanaryStatus {
         cohort: Some(CohortStatus {
             name: name.to_string(),
@@ -249,7 +237,6 @@ fn local_status(
             named: census.named,
             unready: if is_staged { census.unready } else { 0 },
             example: census.example.clone().filter(|_| is_staged),
-            deferred: census.deferred,
             spare: census.spare.as_ref().map(|spare| spare.uid.clone()),
             is_spare_fit: census.spare.as_ref().is_some_and(|spare| spare.is_fit),
         }),
@@ -259,53 +246,6 @@ fn local_status(
             report.canary.as_ref(),
         )
     }
-}
-
-fn census_of(host: &HostCanaryStatus) -> Census {
-    let Some(cohort) = host.cohort.clone() else {
-        return Census {
-            fit: host.objects.unwrap_or(0),
-            ..Census::default()
-        };
-    };
-    Census {
-        fit: cohort.fit,
-        named: cohort.named,
-        unready: cohort.unready,
-        example: cohort.example,
-        deferred: cohort.deferred,
-        spare: cohort.spare.map(|uid| Spare {
-            uid,
-            is_fit: cohort.is_spare_fit,
-        }),
-    }
-}
-
-/// Describes all that the canary waits for. `held` is the reason of a host that delays it.
-fn awaits(
-    canary: &Canary,
-    evidence: &Evidence<'_>,
-    held: Option<String>,
-    now: Timestamp,
-) -> String {
-    let mut progress = evidence.progress;
-    if evidence.goal == Goal::Readiness {
-        progress.counts.runs = u32::MAX;
-    }
-    let unready = evidence.census.unready;
-    let parts = [
-        Some(canary.status(progress, now).awaits).filter(|part| !part.is_empty()),
-        match unready {
-            0 => (evidence.lacks_success() && canary.policy.has_enough_runs(progress))
-                .then(|| "for one object to succeed".to_owned()),
-            _ => Some(format!(
-                "for {} to become ready",
-                counted(unready, "object")
-            )),
-        },
-        held.map(|reason| format!("while {reason}")),
-    ];
-    Vec::from_iter(parts.into_iter().flatten()).join(", and ")
 }
 
 fn rejection_for_faults(

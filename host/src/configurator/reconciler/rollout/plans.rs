@@ -42,6 +42,8 @@ pub(super) struct Basis {
 pub(in crate::configurator::reconciler) enum Planned {
     /// The summary of a rehearsal, or why the host cannot list the objects.
     Rehearsal(Result<RehearsalStatus, String>),
+    /// The number of a step with the uids of the objects that its selector has, or why the host cannot list them.
+    Selected(usize, Result<Vec<String>, String>),
     /// The epoch of the canary, and each suspect with its objects that fail on the stable version too.
     Suspects(u64, Vec<(Suspect, Vec<RunMember>)>),
 }
@@ -84,6 +86,7 @@ impl Basis {
                 .clone(),
             module: version.handle.clone(),
             has_other_module: false,
+            sends_reads: true,
             replaced_secrets: Vec::new(),
             resource: self.resource.clone(),
             is_namespaced: self.watched.is_namespaced,
@@ -92,51 +95,84 @@ impl Basis {
         }
     }
 
-    async fn rehearse(
+    /// Returns what plans all watched objects with a version.
+    async fn with_all(
         &self,
-        host: Arc<HostContext>,
-        [stable, new]: [Version; 2],
-    ) -> Result<RehearsalStatus, String> {
-        let namespaces = select_namespaces(
-            &host,
-            declaration::namespace_selector(&self.declared),
-            &self.watched,
-        )
-        .await;
-        let new = PreviewConfigurator {
+        host: &HostContext,
+        version: &Version,
+    ) -> Result<PreviewConfigurator, String> {
+        let selector = declaration::namespace_selector(&self.declared);
+        let namespaces = select_namespaces(host, selector, &self.watched).await;
+        Ok(PreviewConfigurator {
             namespaces: namespaces.map_err(|refusal| refusal.message)?,
-            ..self.with(&host, &new)
-        };
-        let (stable, steps) = (
-            self.with(&host, &stable),
-            self.declared.spec.module.rollout.steps().len(),
-        );
-        (Rehearsal::new(host, stable).of_all(&new, steps).await).map_err(|error| error.to_string())
+            ..self.with(host, version)
+        })
     }
 }
 
 impl Reconciler {
     /// Starts the rehearsal, or proposes what follows from it.
     pub(super) fn rehearse(&mut self, is_leader: bool) {
-        let plans = &mut self.rollouts.plans;
+        let (kept, plans) = (self.rollouts.kept(), &mut self.rollouts.plans);
         let (Some(candidate), Some(worker), true) =
             (&mut self.rollouts.candidate, &self.worker, is_leader)
         else {
             return *plans = Plans::default();
         };
-        if !candidate.is_proposed(Stage::Pending) {
+        if !candidate.stages.is_proposed(Stage::Pending) {
             return;
         }
-        candidate.hold_or_proceed(self.host.clock.now());
-        if candidate.proposed.rehearsal.is_none() && plans.current.is_none() {
+        if !candidate.stages.lacks_rehearsal() {
+            candidate.stages.hold_or_proceed(self.host.clock.now());
+        } else if plans.current.is_none() {
             let (host, basis, delay) = (self.host.clone(), candidate.basis.clone(), plans.delay);
-            let versions = [worker.stable.clone(), candidate.version.clone()];
+            let earlier = (kept.into_iter()).map(|(cohort, it)| (cohort, basis.with(&host, &it)));
+            let rehearsal = Rehearsal::new(host.clone(), basis.with(&host, &worker.stable))
+                .beside(earlier.collect());
+            let (new, steps) = (candidate.version.clone(), candidate.stages.spec().steps());
             let rehearsing = async move {
                 host.clock.sleep(delay).await;
-                Planned::Rehearsal(basis.rehearse(host, versions).await)
+                let new = basis.with_all(&host, &new).await?;
+                let summary = rehearsal.of_all(&new, steps.len().saturating_sub(1)).await;
+                summary.map_err(|error| error.to_string())
             };
-            plans.current = Some(in_background(rehearsing.boxed()));
+            plans.current = Some(in_background(rehearsing.map(Planned::Rehearsal).boxed()));
         }
+    }
+
+    /// Lists the objects of a step whose selector chooses them.
+    pub(super) fn select_objects(&mut self) {
+        let plans = &mut self.rollouts.plans;
+        let (Some(candidate), None) = (&mut self.rollouts.candidate, &plans.current) else {
+            return;
+        };
+        let Some((step, selector)) = candidate.stages.wanted.take() else {
+            return;
+        };
+        let is_repeated = candidate.stages.stage() == Stage::Step(step);
+        let (host, delay) = (
+            self.host.clone(),
+            if is_repeated {
+                RETRY_DELAY
+            } else {
+                plans.delay
+            },
+        );
+        let (basis, version) = (candidate.basis.clone(), candidate.version.clone());
+        let selecting = async move {
+            host.clock.sleep(delay).await;
+            let selected = PreviewConfigurator {
+                labels: Selector::try_from(selector).map_err(|error| error.to_string())?,
+                ..basis.with_all(&host, &version).await?
+            };
+            let uids = Rehearsal::new(host, selected).uids().await;
+            uids.map_err(|error| error.to_string())
+        };
+        plans.current = Some(in_background(
+            selecting
+                .map(move |uids| Planned::Selected(step, uids))
+                .boxed(),
+        ));
     }
 
     /// Starts the rehearsal again at a person's request.
@@ -145,9 +181,9 @@ impl Reconciler {
             .rollouts
             .candidate
             .as_mut()
-            .filter(|candidate| candidate.stage == Stage::Pending)
+            .filter(|candidate| candidate.stages.stage() == Stage::Pending)
         {
-            candidate.forget_rehearsal();
+            candidate.stages.forget_rehearsal();
             self.rollouts.plans = Plans::default();
             self.status_reporter.schedule_write();
         }
@@ -195,11 +231,14 @@ impl Reconciler {
             return;
         };
         match planned {
-            Planned::Rehearsal(_) if !candidate.is_proposed(Stage::Pending) => {}
-            Planned::Rehearsal(Ok(rehearsal)) => candidate.proposed.rehearsal = Some(rehearsal),
-            Planned::Rehearsal(Err(error)) => {
-                candidate.proposed.message =
-                    format!("the rehearsal cannot list the objects; the host retries: {error}");
+            Planned::Rehearsal(_) if !candidate.stages.is_proposed(Stage::Pending) => {}
+            Planned::Rehearsal(Ok(rehearsal)) => {
+                candidate.stages.proposed.rehearsal = Some(rehearsal)
+            }
+            Planned::Selected(step, Ok(uids)) => candidate.stages.selected = Some((step, uids)),
+            Planned::Rehearsal(Err(error)) | Planned::Selected(_, Err(error)) => {
+                candidate.stages.proposed.message =
+                    format!("the rollout cannot list the objects; the host retries: {error}");
                 self.rollouts.plans.delay = RETRY_DELAY;
             }
             Planned::Suspects(epoch, verdicts) => {

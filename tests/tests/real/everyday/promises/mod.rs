@@ -14,7 +14,7 @@ mod interventions;
 mod journal;
 mod oracles;
 mod reach;
-mod replay;
+pub mod replay;
 mod restore;
 pub(super) mod roles;
 mod scene;

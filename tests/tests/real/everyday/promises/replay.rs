@@ -15,12 +15,12 @@ use super::Verdict;
 
 type Play = fn(u64) -> Result<Verdict>;
 
-pub fn check_promises(seeds: Range<u64>, play: Play) -> Result<()> {
+pub(super) fn check_promises(seeds: Range<u64>, play: Play) -> Result<()> {
     Verdict::check_all(seeds.map(play).collect::<Result<Vec<_>>>()?)
 }
 
 /// Plays the seeds twice. The second time is in reverse, so that no history may depend on the seeds before it.
-pub fn check_histories(seeds: Range<u64>, play: Play) -> Result<()> {
+pub(super) fn check_histories(seeds: Range<u64>, play: Play) -> Result<()> {
     if !cfg!(tokio_unstable) {
         bail!("a seed replays only with the flags in .cargo/config.toml; unset RUSTFLAGS");
     }

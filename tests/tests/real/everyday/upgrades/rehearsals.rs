@@ -159,7 +159,7 @@ async fn a_held_revision_waits_for_its_own_approval_through_restarts_and_broken_
     let held = site.until("/rollout/stage", "Held").await?;
     let name = text(&held, "/rollout/revision");
     let approval = text(&held, "/rollout/message").rsplit(' ').next().unwrap();
-    let summary = "1 unchanged; 2 delete a PersistentVolumeClaim; 2 restart a Deployment (/spec/template/spec/containers/0/image)";
+    let summary = "1 unchanged; 2 delete a PersistentVolumeClaim (it stays, outside its set); 2 restart a Deployment (/spec/template/spec/containers/0/image)";
     assert!(
         site.condition("Ready").await?.starts_with(&format!(
             "False RolloutHeld: {name} waits for approval: {summary}."
@@ -266,7 +266,7 @@ async fn drift_and_old_failures_are_no_effects_but_new_failures_are() -> Result<
     )
     .await?;
     site.declare(&suspended(2, 2)).await?;
-    let status = site.until("/moduleDigest", digest_of(2)).await?;
+    let status = site.until("/rollout/step", 1).await?;
     let update = json!({"effect": "Update", "kind": "ConfigMap", "objects": 1, "paths": ["/data/color"], "examples": ["shop/a0"]});
     let rehearsal = &status["rollout"]["rehearsal"];
     assert_eq!(
@@ -274,6 +274,8 @@ async fn drift_and_old_failures_are_no_effects_but_new_failures_are() -> Result<
         (&json!([update]), &json!(1))
     );
 
+    site.declare(&revision(2, 2, &rehearse())).await?;
+    site.until("/moduleDigest", digest_of(2)).await?;
     site.declare(&revision(2, 3, &rehearse())).await?;
     let status = site.until("/rollout/stage", "Held").await?;
     assert_eq!(
@@ -333,7 +335,7 @@ async fn a_return_to_the_defaults_still_holds_and_a_past_step_is_no_deletion() -
     let status = site.until("/rollout/stage", "Held").await?;
     let message = text(&status, "/rollout/message");
     assert!(
-        message.contains("0 unchanged; 1 deletes a PersistentVolumeClaim; 1 creates a Pod."),
+        message.contains("0 unchanged; 1 deletes a PersistentVolumeClaim (it stays, outside its set); 1 creates a Pod."),
         "{message}"
     );
     site.stop().await

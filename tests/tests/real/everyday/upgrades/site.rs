@@ -1,15 +1,20 @@
 //! Hosts in virtual time, and an operator whose revisions return the set in one key of each owner, such as `v1` or `v2`.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::{Result, bail};
 use async_trait::async_trait;
-use configurator_cluster::objects::{api_for, items, text};
+use configurator_cluster::objects::{api_for, if_exists, items, text};
+use configurator_core::authorization::AuthorizedOperation;
+use configurator_core::fault::Fault;
+use configurator_core::result::{HttpResponse, SinkResponse};
 use configurator_host::shards::Sharding;
 use configurator_modules::{FetchedModule, ModulePolicies, ModuleSource, SourceError};
 use configurator_resource::{self as resource, Configurator, ModuleSpec};
+use configurator_sinks::{Scope, Sink};
 use configurator_tests::configurator::scripted;
 use configurator_tests::guests::{self, digest, variant};
 use configurator_tests::world::{World, apply};
@@ -28,6 +33,33 @@ use crate::sets::scene::CONFIG_MAP;
 pub const CLAIM: (&str, &str) = ("v1", "PersistentVolumeClaim");
 pub const SECRET: (&str, &str) = ("v1", "Secret");
 
+pub const JOB: (&str, &str) = ("batch/v1", "Job");
+pub const EVERYDAY: &str = "everyday.wasm";
+
+/// An outside server that counts its requests.
+#[derive(Clone, Default)]
+pub struct Server(pub Arc<AtomicUsize>);
+
+#[async_trait]
+impl Sink for Server {
+    async fn execute(&self, _: &AuthorizedOperation, _: &Scope) -> Result<SinkResponse, Fault> {
+        self.0.fetch_add(1, Ordering::Relaxed);
+        let response = HttpResponse {
+            status: 200,
+            headers: Vec::new(),
+            body: Vec::new(),
+        };
+        Ok(SinkResponse {
+            http_response: Some(response),
+            ..SinkResponse::default()
+        })
+    }
+
+    async fn probe(&self) -> Result<(), Fault> {
+        Ok(())
+    }
+}
+
 /// The file `N.wasm` is a variant of the scripted module. A digest selects an earlier one, as a copy does.
 struct Variants;
 
@@ -38,6 +70,11 @@ impl ModuleSource for Variants {
         spec: &ModuleSpec,
         _: &ModulePolicies,
     ) -> Result<FetchedModule, SourceError> {
+        if spec.file.as_deref() == Some(EVERYDAY) {
+            return Ok(std::fs::read(guests::folder().unwrap().join(EVERYDAY))
+                .unwrap()
+                .into());
+        }
         let pinned = (1..=4).find(|number| spec.digest == Some(digest_of(*number)));
         let declared = spec
             .file
@@ -59,6 +96,7 @@ pub struct Site {
     hosts: Vec<World>,
     started: usize,
     is_sharded: bool,
+    pub server: Server,
     /// The writes of the hosts in the namespace of the owners, as `verb resource name`.
     writes: Arc<Mutex<Vec<String>>>,
 }
@@ -94,6 +132,10 @@ pub fn claim() -> Value {
 impl Site {
     /// Starts the hosts with the first revision. Several hosts share four shards.
     pub async fn start(seed: u64, hosts: usize, rollout: &Value) -> Result<Self> {
+        Self::start_with(seed, hosts, &revision(1, 1, rollout)).await
+    }
+
+    pub async fn start_with(seed: u64, hosts: usize, spec: &Value) -> Result<Self> {
         let mut stage = Stage::open(None, &format!("upgrade-{seed}")).await?;
         stage.use_cluster_store();
         apply(
@@ -106,9 +148,10 @@ impl Site {
             hosts: Vec::new(),
             started: 0,
             is_sharded: hosts > 1,
+            server: Server::default(),
             writes: Arc::default(),
         };
-        site.declare(&revision(1, 1, rollout)).await?;
+        site.declare(spec).await?;
         for _ in 0..hosts {
             site.start_host().await?;
         }
@@ -142,9 +185,12 @@ impl Site {
             async move { client.send(Request::from_parts(parts, body)).await }
         });
         self.stage.servers.cluster = Client::new(service, "default").into();
-        let host = self.stage.start_host(|builder| match self.is_sharded {
-            true => builder.modules(Variants).sharding(sharding),
-            false => builder.modules(Variants),
+        let host = self.stage.start_host(|builder| {
+            let builder = builder.modules(Variants).http_sink(self.server.clone());
+            match self.is_sharded {
+                true => builder.sharding(sharding),
+                false => builder,
+            }
         });
         self.hosts.push(host.await?);
         Ok(())
@@ -187,7 +233,7 @@ impl Site {
     /// Applies the Configurator with this merge patch of its spec.
     pub async fn declare(&self, spec: &Value) -> Result<()> {
         let watch = json!({"apiVersion": "v1", "kind": "ConfigMap", "namespaces": ["shop"], "labelSelector": {"matchLabels": {"owner": "yes"}}});
-        let rule = json!({"apiGroups": ["", "apps"], "resources": ["*"], "namespaces": ["shop"], "verbs": ["get", "apply", "delete", "watch"]});
+        let rule = json!({"apiGroups": ["", "apps", "batch"], "resources": ["*"], "namespaces": ["shop"], "verbs": ["get", "apply", "delete", "watch"]});
         let mut declared = scripted("shop", watch, json!({}), json!({"kubernetes": [rule]}));
         declared["spec"]["sets"] = json!({});
         json_patch::merge(&mut declared["spec"], spec);
@@ -216,6 +262,24 @@ impl Site {
             ),
         )
         .await
+    }
+
+    /// Sets a label of an owner.
+    pub async fn label(&self, name: &str, key: &str, value: &str) -> Result<()> {
+        let patch = Patch::Merge(json!({"metadata": {"labels": {key: value}}}));
+        self.api(CONFIG_MAP)
+            .patch(name, &PatchParams::default(), &patch)
+            .await?;
+        Ok(())
+    }
+
+    /// Removes the pin of a rollback, if there is one.
+    pub async fn unpin(&self) -> Result<()> {
+        let patch = Patch::Merge(json!({"spec": {"module": {"digest": null}}}));
+        self.api(CONFIGURATOR)
+            .patch("shop", &PatchParams::default(), &patch)
+            .await?;
+        Ok(())
     }
 
     pub async fn owners(&self, count: usize, sets: &[Value]) -> Result<()> {
@@ -291,25 +355,40 @@ impl Site {
         }))
     }
 
-    /// Lets time pass, and does the work of the controller of Deployments.
+    /// Sets the status of an object, unless the host has just deleted it.
+    async fn set_status(&self, kind: (&str, &str), name: &str, status: Value) -> Result<()> {
+        let (api, patch) = (self.api(kind), Patch::Merge(json!({"status": status})));
+        if_exists(
+            api.patch_status(name, &PatchParams::default(), &patch)
+                .await,
+        )?;
+        Ok(())
+    }
+
+    /// Lets time pass, and does the work of the controllers of Deployments and Jobs.
     pub async fn pass(&self, seconds: u64) -> Result<()> {
         for _ in 0..seconds {
             pass(1).await;
+            for (name, found) in self.all(JOB).await? {
+                if found["status"]["completionTime"].is_null() {
+                    let now = self.stage.now().to_string();
+                    let status = json!({"succeeded": 1, "completionTime": now, "conditions": [{"type": "Complete", "status": "True"}]});
+                    self.set_status(JOB, &name, status).await?;
+                }
+            }
             for (name, found) in self.all(DEPLOYMENT).await? {
                 let generation = &found["metadata"]["generation"];
                 if found["status"]["observedGeneration"] != *generation {
-                    let ready = u8::from(
-                        text(&found, "/spec/template/spec/containers/0/image") != "broken",
-                    );
-                    let status = json!({"observedGeneration": generation, "replicas": 1, "updatedReplicas": 1, "readyReplicas": ready, "availableReplicas": ready,
+                    let wanted = found["spec"]["replicas"].as_u64().unwrap_or(1);
+                    let image = text(&found, "/spec/template/spec/containers/0/image");
+                    let ready = if image.starts_with("broken") {
+                        0
+                    } else {
+                        wanted
+                    };
+                    let status = json!({"observedGeneration": generation, "replicas": wanted, "updatedReplicas": wanted, "readyReplicas": ready, "availableReplicas": ready,
                         "conditions": [{"type": "Available", "status": "True"}]});
-                    self.api(DEPLOYMENT)
-                        .patch_status(
-                            &name,
-                            &PatchParams::default(),
-                            &Patch::Merge(json!({"status": status})),
-                        )
-                        .await?;
+                    self.set_status(DEPLOYMENT, &name, status).await?;
                 }
             }
         }

@@ -106,7 +106,7 @@ async fn a_broken_image_halts_the_first_step_until_a_revert() -> Result<()> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_step_passes_a_set_that_was_broken_before_or_awaits_the_promotion() -> Result<()> {
+async fn a_step_passes_a_set_that_was_broken_before_and_makes_its_replacements() -> Result<()> {
     let rollout = json!({"canary": {"steps": [100], "duration": "10s"}});
     let site = Site::start(11, 1, &rollout).await?;
     let mut recreated = web("web:1");
@@ -119,13 +119,14 @@ async fn a_step_passes_a_set_that_was_broken_before_or_awaits_the_promotion() ->
         .await?;
     site.pass(60).await?;
     site.declare(&revision(2, 2, &rollout)).await?;
-    site.until("/moduleDigest", digest_of(2)).await?;
-    site.pass(20).await?;
+    site.pass(6).await?;
+    assert_eq!(site.status().await?["rollout"]["step"], 1);
     let all = site.all(crate::everyday::DEPLOYMENT).await?;
     assert_eq!(
         text(&all["a0-web"], "/spec/selector/matchLabels/app"),
         "new"
     );
+    site.until("/moduleDigest", digest_of(2)).await?;
     site.stop().await
 }
 

@@ -1,0 +1,84 @@
+//! An operator whose parameters are its revision. The `habit` of each owner says how an upgrade reaches its Deployment.
+
+use std::time::Duration;
+
+use configurator_sdk::kubernetes::CONFIG_MAP;
+use configurator_sdk::{Cluster, DesiredEntry, DesiredSet, HandlerError, OnImmutable, Output};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+#[derive(Deserialize)]
+struct Revision {
+    image: String,
+    setting: String,
+    replicas: u8,
+}
+
+fn text(object: Option<&Value>, pointer: &str) -> Option<String> {
+    Some(object?.pointer(pointer)?.as_str()?.to_owned())
+}
+
+fn job(name: &str, image: &str) -> DesiredEntry {
+    let pod = json!({"restartPolicy": "Never", "containers": [{"name": "main", "image": image}]});
+    let spec = json!({"template": {"spec": pod}});
+    let job =
+        json!({"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": name}, "spec": spec});
+    DesiredEntry::new("migrate", job)
+}
+
+pub fn upgrade(owner: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
+    let field = |pointer: &str| text(Some(&owner), pointer).unwrap_or_default();
+    let (namespace, name) = (field("/metadata/namespace"), field("/metadata/name"));
+    let (revision, habit) = (
+        cluster.input().parameters::<Revision>()?,
+        field("/data/habit"),
+    );
+    let (mut set, mut output, page) = (DesiredSet::new(), Output::new(), format!("{name}-page"));
+    let (mut image, mut stamp) = (revision.image.clone(), String::new());
+    let mut data = json!({"setting": revision.setting});
+    match &*habit {
+        "hashes" => {
+            let stored: Option<Value> = cluster.get(CONFIG_MAP, (&*namespace, &*page))?;
+            stamp = text(stored.as_ref(), "/data/setting").unwrap_or(revision.setting);
+        }
+        "waits" => {
+            let job_name = format!("{name}-{}", image.replace(':', "-"));
+            let (last, web) = (cluster.member("migrate")?, cluster.member("web")?);
+            let is_done = text(last.as_ref(), "/metadata/name").as_ref() == Some(&job_name)
+                && text(last.as_ref(), "/status/completionTime").is_some();
+            set.push(job(&job_name, "migrate"));
+            let running = text(web.as_ref(), "/spec/template/spec/containers/0/image");
+            image = running.filter(|_| !is_done).unwrap_or(image);
+        }
+        "requeues" => {
+            let stored = cluster.member("page")?;
+            data = json!({"setting": revision.setting, "next": image});
+            image = text(stored.as_ref(), "/data/next").unwrap_or(image);
+            if image != revision.image {
+                output = output.again_after(Duration::from_secs(2));
+            }
+        }
+        "recreates" => {
+            let migration = job(&format!("{name}-migrate"), &image);
+            set.push(migration.on_immutable(OnImmutable::Recreate));
+        }
+        "asks" => drop(cluster.fetch("https://api.example/version")?),
+        "copies" => drop(cluster.member::<Value>("web")?),
+        _ => {}
+    }
+    let labels = json!({"app": name});
+    let template = json!({
+        "metadata": {"labels": labels, "annotations": {"stamp": stamp}},
+        "spec": {"containers": [{"name": "main", "image": image}]},
+    });
+    let spec = json!({"replicas": revision.replicas, "selector": {"matchLabels": labels}, "template": template});
+    let web = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": format!("{name}-web")}, "spec": spec});
+    let web = DesiredEntry::new("web", web);
+    set.push(match habit == "recreates" {
+        true => web.depends_on("migrate"),
+        false => web,
+    });
+    let page =
+        json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": page}, "data": data});
+    Ok(output.desired(set.entry(DesiredEntry::new("page", page))))
+}
