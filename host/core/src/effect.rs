@@ -107,11 +107,11 @@ pub fn is_safe(method: &str) -> bool {
     matches!(method, "GET" | "HEAD" | "OPTIONS" | "TRACE")
 }
 
-/// Returns whether these capabilities allow an HTTP write.
+/// Returns whether these capabilities allow an HTTP write or a command.
 #[must_use]
 pub fn may_write(capabilities: &crate::capability::Capabilities) -> bool {
     let mut methods = capabilities.http.iter().flat_map(|rule| &rule.methods);
-    methods.any(|method| !is_safe(method))
+    methods.any(|method| !is_safe(method)) || !capabilities.exec.is_empty()
 }
 
 /// Returns whether a write may have taken effect although nothing says so. `has_left` is `None` if its sink does not tell.

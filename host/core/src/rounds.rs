@@ -17,6 +17,12 @@ const SEND_PREFIX: &str = "send#";
 /// The reserved extension that reads a member of the object's set.
 const MEMBER_EXTENSION: &str = "configurator.dev/member";
 
+/// Returns the name that a handler has given to a request, which a write of a suspended call has after its prefix.
+#[must_use]
+pub fn given_name(name: &str) -> &str {
+    name.strip_prefix(SEND_PREFIX).unwrap_or(name)
+}
+
 /// Returns whether a handler asks for answers, and for another call with the same input.
 #[must_use]
 pub fn is_suspension(output: &HandlerOutput) -> bool {

@@ -4,7 +4,6 @@ use std::borrow::Cow;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
-use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
@@ -21,6 +20,9 @@ pub struct StepSpec {
     /// True if the step starts only after an approval.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub approval: bool,
+    /// Why the step is unreadable. The API stores it all the same, so the host refuses it when it checks the declaration.
+    #[serde(skip)]
+    pub problem: Option<String>,
 }
 
 impl From<u8> for StepSpec {
@@ -47,11 +49,12 @@ impl<'de> Deserialize<'de> for StepSpec {
             fields @ Value::Object(_) => Self::deserialize(fields),
             percent => u8::deserialize(percent).map(Self::from),
         };
-        step.map_err(|error| {
-            D::Error::custom(format!(
+        Ok(step.unwrap_or_else(|error| Self {
+            problem: Some(format!(
                 "{error}; a step is a percentage such as 10, or an object with `percent` or `selector`"
-            ))
-        })
+            )),
+            ..Self::default()
+        }))
     }
 }
 

@@ -111,6 +111,7 @@ fn check_source(module: DeclaredModule<'_>) -> Result<(), DeclarationError> {
 fn check_steps(path: &str, steps: &[StepSpec]) -> Result<(), DeclarationError> {
     for (index, step) in steps.iter().enumerate() {
         let problem = match (step.percent, step.selector.clone().map(Selector::try_from)) {
+            _ if let Some(problem) = &step.problem => problem.clone(),
             (Some(1..=100), None) => continue,
             (Some(_), None) => "a percentage must be between 1 and 100".to_owned(),
             (None, Some(Ok(selector))) if !selector.selects_all() => continue,

@@ -24,11 +24,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use configurator_core::configurator::Configurator;
 use configurator_core::digest::digest_of;
+use configurator_core::effect::may_write;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::layers::Write;
 use configurator_core::records::Family;
 use configurator_core::request::ObjectRef;
 use configurator_core::restore::Identity;
+use configurator_core::rounds::given_name;
 use configurator_core::run::{Run, RunMember, RunOrigin, RunTrigger};
 use configurator_core::time::Timestamp;
 use configurator_core::trigger::Trigger;
@@ -60,7 +62,7 @@ pub(crate) struct Effects {
     key: Arc<HostKey>,
     origins: Arc<Origins>,
     prefix: String,
-    /// True if the Configurator may send HTTP requests, or records its ticks under the same prefix.
+    /// True if the Configurator may send HTTP requests or commands, or records its ticks under the same prefix.
     is_enabled: bool,
     /// True once this worker has seen a record. A Configurator that may only GET has none, unless it marks a GET as a write.
     has_records: AtomicBool,
@@ -151,6 +153,7 @@ impl Effects {
             key,
             prefix: format!("{EFFECTS}{}/", configurator.uid),
             is_enabled: configurator.capabilities.allows_http()
+                || may_write(&configurator.capabilities)
                 || configurator
                     .watch
                     .schedule
@@ -194,7 +197,7 @@ impl Effects {
 
     /// Returns whether a person has asked for this request, and forgets that.
     fn take_resend(&self, uid: &str, name: &str) -> bool {
-        let short = name.strip_prefix("send#").unwrap_or(name);
+        let short = given_name(name);
         self.recall(uid, |memory| {
             memory.resend.remove(name) | memory.resend.remove(short)
         }) == Some(true)

@@ -140,7 +140,7 @@ impl Run {
             "the request {name:?}{others} has succeeded before, and each retry gets its stored answer; if that is the cause, run `configurator retry {} --object {} --resend {:?}`, which may take effect twice, or {other_way}",
             self.configurator.key,
             member.key,
-            name.strip_prefix("send#").unwrap_or(name),
+            crate::rounds::given_name(name),
         );
         // A status has only the start of a long message.
         match error.len() > MAX_ERROR_BEFORE_ADVICE {

@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use configurator_core::digest::digest_of;
 use configurator_core::effect::{Findings, is_lost, is_repeatable, only_reads};
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::handler::HandlerOutput;
@@ -13,14 +12,14 @@ use configurator_core::layers::Write;
 use configurator_core::plan::{Plan, PlannedAction, PlannedStep};
 use configurator_core::request::Operation;
 use configurator_core::result::RequestResult;
-use configurator_core::rounds::is_suspension;
+use configurator_core::rounds::{given_name, is_suspension};
 use configurator_core::run::{Run, RunMember};
 use configurator_core::time::Timestamp;
 use configurator_core::trigger::Trigger;
 use configurator_sinks::configstore::Fence;
 use serde::{Deserialize, Serialize};
 
-use super::writes::members_of;
+use super::writes::{entry_name, members_of};
 use super::{Effects, RunEffects};
 use crate::records::seal::StateKey;
 use crate::telemetry::redaction::{MIN_LENGTH, differences, secret_values};
@@ -34,7 +33,7 @@ pub(super) const MARK: &str = ".draw";
 pub(super) struct Mark {
     /// The name of the write.
     pub(super) request: String,
-    /// A MAC over its URL and its body.
+    /// A MAC over its [text](SentDraw::text).
     content: String,
     /// The requests that had stored other drawn values before it.
     follows: BTreeSet<String>,
@@ -57,7 +56,7 @@ impl Mark {
 /// Where the drawn values of one attempt go.
 #[derive(Default)]
 pub(crate) struct Draws {
-    /// The HTTP writes that have one, by the names of their marks.
+    /// The HTTP writes and the commands that have one, by the names of their marks.
     sent: BTreeMap<String, SentDraw>,
     stored: Vec<StoredDraw>,
 }
@@ -65,9 +64,10 @@ pub(crate) struct Draws {
 #[derive(Default)]
 struct SentDraw {
     request: String,
-    /// The URL and the body.
+    /// All that it takes to its server.
     text: String,
-    is_repeatable: bool,
+    /// True if a failure without a response leaves open whether it has taken effect.
+    is_untracked: bool,
     /// True once the handler has returned all that it stores.
     is_decided: bool,
     /// The mark that it needs, and what an earlier attempt has left in its place.
@@ -106,34 +106,43 @@ impl StoredDraw {
     }
 }
 
-/// Returns the HTTP writes by their names.
-fn http_writes(output: &HandlerOutput) -> BTreeMap<&str, SentDraw> {
+/// Returns the HTTP writes and the commands that write, by their names.
+fn outside_writes(output: &HandlerOutput) -> BTreeMap<&str, SentDraw> {
     let requests = output.requests.resource_requests.iter();
-    let writes = requests.filter_map(|request| match &request.operation {
-        Operation::Http(http) if !only_reads(&request.operation) => {
-            let body = String::from_utf8_lossy(http.body.as_deref().unwrap_or_default());
+    let writes = requests
+        .filter(|it| !only_reads(&it.operation))
+        .filter_map(|request| {
+            let (head, body, is_untracked) = match &request.operation {
+                Operation::Http(http) => {
+                    let values = http.headers.iter().map(|(_, value)| &**value);
+                    let head = Vec::from_iter(values.chain([&*http.url])).join(" ");
+                    (head, &http.body, is_repeatable(&request.operation))
+                }
+                // A script may fail after its first statements.
+                Operation::Exec(exec) => (exec.command.join(" "), &exec.stdin, true),
+                _ => return None,
+            };
+            let body = String::from_utf8_lossy(body.as_deref().unwrap_or_default());
             let write = SentDraw {
                 request: request.name.clone(),
-                text: format!("{} {body}", http.url),
-                is_repeatable: is_repeatable(&request.operation),
+                text: format!("{head} {body}"),
+                is_untracked,
                 ..SentDraw::default()
             };
             Some((&*request.name, write))
-        }
-        _ => None,
-    });
+        });
     writes.collect()
 }
 
 fn mark_name(phase: &str, name: &str) -> String {
-    format!("{}{MARK}", digest_of([phase, name].map(str::as_bytes)))
+    entry_name(phase, name, MARK)
 }
 
 impl Draws {
     /// Compares the output of a call with the `other` one that it has with other numbers.
     pub(crate) fn note_output(&mut self, phase: &str, live: &HandlerOutput, other: &HandlerOutput) {
-        let other_writes = http_writes(other);
-        for (name, write) in http_writes(live) {
+        let other_writes = outside_writes(other);
+        for (name, write) in outside_writes(live) {
             if other_writes
                 .get(name)
                 .is_none_or(|it| it.text != write.text)
@@ -178,8 +187,9 @@ impl Draws {
             {
                 let is_unsure = match &result.http_response {
                     Some(response) => response.status >= 500 || is_lost(Ok(Some(response)), None),
-                    // The host does not keep track of whether a repeatable write has left.
-                    None => write.is_repeatable || findings.lost.contains(name),
+                    None => {
+                        findings.lost.contains(name) || write.is_untracked && result.error.is_some()
+                    }
                 };
                 write.is_taken = (!is_unsure).then_some(result.error.is_none());
             }
@@ -214,9 +224,10 @@ impl Draws {
         (self.stored.iter()).any(|it| it.is_saved && it.is_in(write))
     }
 
-    /// Returns whether the drawn values of a write are stored, or need not be, like the id of a request.
+    /// Returns whether the drawn values of a write are stored, or need not be, like the id of a request. A write may have a stored value
+    /// in a form that the host cannot recognize, such as a hash.
     fn is_safe(&self, write: &SentDraw) -> bool {
-        self.is_saved(write) || write.is_decided && !self.stored.iter().any(|it| it.is_in(write))
+        self.is_saved(write) || write.is_decided && self.stored.iter().all(|it| it.is_saved)
     }
 
     /// Returns the drawn values that the attempt is about to store, and that no server has from it. Entries count only `at_the_end`.
@@ -338,7 +349,7 @@ impl Effects {
 }
 
 fn lost_fault(member: &RunMember, request: &str) -> Fault {
-    let (object, request) = (&member.key, request.trim_start_matches("send#"));
+    let (object, request) = (&member.key, given_name(request));
     let message = format!(
         "an earlier attempt has sent a random value with {request:?}, and ended before it had stored it. This attempt would store another value, which the server lacks. Delete what the request has created, then run `configurator retry`. If the server does not need the value, add `--resend {request} --object {object}`. To prevent this, store a password before you send it"
     );

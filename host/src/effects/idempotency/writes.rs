@@ -14,6 +14,7 @@ use configurator_core::machine::action::Role;
 use configurator_core::plan::{Plan, PlannedAction, PlannedStep};
 use configurator_core::request::{HttpRequest, Operation};
 use configurator_core::result::{HttpResponse, RequestResult};
+use configurator_core::rounds::given_name;
 use configurator_core::run::{Chain, Run, RunMember};
 use configurator_core::trigger::Trigger;
 use configurator_guest::module::Module;
@@ -550,12 +551,17 @@ pub(crate) fn uses_up_answers(run: &Run) -> bool {
 
 /// Returns the last segment of the key of a [`WriteRecord`].
 pub(super) fn record_name(phase: &str, name: &str) -> String {
-    format!("{}{LAST}", digest_of([phase, name].map(str::as_bytes)))
+    entry_name(phase, name, LAST)
+}
+
+/// Returns the last segment of the key of an entry about a write. The `suffix` gives the kind of entry.
+pub(super) fn entry_name(phase: &str, name: &str, suffix: &str) -> String {
+    format!("{}{suffix}", digest_of([phase, name].map(str::as_bytes)))
 }
 
 /// Returns a digest of the name by which a person knows a request, which may lack the prefix of `send`.
 pub(super) fn name_digest(name: &str) -> String {
-    digest_of([name.strip_prefix("send#").unwrap_or(name).as_bytes()])
+    digest_of([given_name(name).as_bytes()])
 }
 
 /// Returns the objects on whose behalf the host sends a request.

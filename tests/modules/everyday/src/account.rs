@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use configurator_sdk::http::{self, Http};
 use configurator_sdk::kubernetes::{CONFIG_MAP, SECRET};
+use configurator_sdk::pods::Exec;
 use configurator_sdk::{
     Cluster, DesiredEntry, DesiredSet, HandlerError, Operation, Output, Readiness, Request,
 };
@@ -48,6 +49,12 @@ enum SignUp {
     Awaited,
     /// The handler does not look, and takes 409 for a user that exists.
     Conflict,
+    /// The password travels in a header.
+    Header,
+    /// The password is the input of a command.
+    Command,
+    /// The server gets a text that is derived from the password, like a hash.
+    Reversed,
 }
 
 /// The way to send the setting, the request that makes the server use it, and a further write.
@@ -172,12 +179,19 @@ fn secret(account: &Account, user: &str, password: &str) -> impl Into<Operation>
 pub fn sign_up(account: Account, cluster: &Cluster) -> Result<Output, HandlerError> {
     let user = &account.metadata.name;
     let (is_known, password) = (has_user(cluster, user)?, draw()?);
-    let post = Http::post(format!("endpoint://api/users/{user}")).body(&*password);
+    let empty = || Http::post(format!("endpoint://api/users/{user}"));
+    let post = empty().body(&*password);
     match account.spec.sign_up {
         SignUp::Conflict => drop(cluster.send_request(Request::new(user, post).catch_error())?),
         _ if is_known => {}
         SignUp::Repeatable => send(cluster, user, post.repeatable())?,
         SignUp::Plain | SignUp::Awaited => send(cluster, user, post)?,
+        SignUp::Header => send(cluster, user, empty().header("x-password", &*password))?,
+        SignUp::Reversed => register(cluster, user, &String::from_iter(password.chars().rev()))?,
+        SignUp::Command => {
+            let command = Exec::new((&account.metadata.namespace, "db"), ["adduser", user]);
+            cluster.send(user, command.stdin(&*password))?;
+        }
     }
     configure(&account, cluster, "1")?;
     if account.spec.sign_up == SignUp::Awaited {

@@ -215,6 +215,12 @@ impl Scene {
                     .client(self.stage.client.clone())
                     .http_sink(self.server.clone())
                     .incarnation(self.starts);
+                let server = self.server.clone();
+                let builder = builder.decorate_sinks(|mut sinks| {
+                    let inner = sinks.kubernetes;
+                    sinks.kubernetes = std::sync::Arc::new(server::Cluster { server, inner });
+                    sinks
+                });
                 match name {
                     "" => builder,
                     name => builder.sharding(Sharding {

@@ -10,7 +10,8 @@ use crate::everyday::pass;
 
 async fn start(handler: &str, keys: &str) -> Result<Scene> {
     let secrets = json!({"apiGroups": [""], "resources": ["secrets"], "names": ["ada*"], "namespaces": ["*"], "verbs": ["apply"]});
-    let changes = json!({"chain": {"phases": [{"name": "root", "handler": handler}]}, "capabilities": {"kubernetes": [secrets]}});
+    let commands = json!({"namespaces": ["*"], "pods": ["db"], "programs": ["adduser"]});
+    let changes = json!({"chain": {"phases": [{"name": "root", "handler": handler}]}, "capabilities": {"kubernetes": [secrets], "exec": [commands]}});
     Scene::start(json!(keys), changes, &[""]).await
 }
 
@@ -27,6 +28,8 @@ async fn a_retry_that_has_lost_a_sent_password_waits_for_a_person() -> Result<()
         ("Ignored", "Awaited", &[Trouble::Slow(0), Trouble::Error]),
         ("Ignored", "Repeatable", &[Trouble::LostResponse]),
         ("Honored", "Plain", &[Trouble::LostResponse]),
+        ("Ignored", "Header", &[Trouble::Slow(0), Trouble::Error]),
+        ("Ignored", "Command", &[Trouble::Error]),
     ] {
         let mut scene = start("sign_up", keys).await?;
         scene.expect(troubles);
@@ -46,6 +49,21 @@ async fn a_retry_that_has_lost_a_sent_password_waits_for_a_person() -> Result<()
         pass(60).await;
         ensure!(scene.is_ready("ada").await? && agrees(&scene, "ada").await?);
     }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_password_that_was_sent_in_another_form_is_not_replaced() -> Result<()> {
+    let scene = start("sign_up", "Ignored").await?;
+    scene.server.state().refuses_secrets = true;
+    scene.site("ada", json!({"signUp": "Reversed"})).await?;
+    pass(60).await;
+    scene.server.state().refuses_secrets = false;
+    scene.retry().await?;
+    pass(120).await;
+    let condition = scene.condition("ada").await?;
+    ensure!(condition.contains("a random value"), "{condition}");
+    ensure!(scene.stage.get(SECRET, "ada").await?.is_null());
     Ok(())
 }
 

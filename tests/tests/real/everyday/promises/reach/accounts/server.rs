@@ -63,6 +63,7 @@ pub struct State {
     /// The trouble of the write that follows a reload. It has no other.
     pub ping: Option<Trouble>,
     pub refuses_settings: bool,
+    pub refuses_secrets: bool,
     /// The method, the path and the key of each request, with its time.
     pub log: Vec<(String, String, Instant)>,
     /// The number of pages that a client may read in 30 seconds.
@@ -202,7 +203,7 @@ impl Sink for Server {
             request
                 .headers
                 .iter()
-                .all(|(name, _)| name == "content-type"),
+                .all(|(name, _)| name == "content-type" || name == "x-password"),
             "{request:?}"
         );
         let (host, path) = call
@@ -236,6 +237,8 @@ impl Sink for Server {
                 }
                 (method, _) => {
                     let body = str::from_utf8(request.body.as_deref().unwrap_or_default()).unwrap();
+                    let password = request.headers.iter().find(|it| it.0 == "x-password");
+                    let body = password.map_or(body, |it| &it.1);
                     self.write([method, collection, name, body].map(str::to_owned), scope)
                         .await?
                 }
@@ -254,6 +257,43 @@ impl Sink for Server {
 
     async fn probe(&self) -> Result<(), Fault> {
         Ok(())
+    }
+}
+
+/// A wrapper of the Kubernetes sink. Each command creates a user on the server, and it can refuse Secrets.
+pub struct Cluster {
+    pub server: Server,
+    pub inner: Arc<dyn Sink>,
+}
+
+#[async_trait]
+impl Sink for Cluster {
+    async fn execute(
+        &self,
+        sent: &AuthorizedOperation,
+        scope: &Scope,
+    ) -> Result<SinkResponse, Fault> {
+        match sent.operation() {
+            Operation::Exec(exec) => {
+                let password = String::from_utf8(exec.stdin.clone().unwrap()).unwrap();
+                let request = [
+                    "POST".into(),
+                    "users".into(),
+                    exec.command[1].clone(),
+                    password,
+                ];
+                self.server.start(request, None).await;
+                exec.respond(0, b"", b"")
+            }
+            Operation::Kubernetes(_) if self.server.state().refuses_secrets => {
+                Err(Fault::new(FaultKind::ResourceMutation, "over the quota"))
+            }
+            _ => self.inner.execute(sent, scope).await,
+        }
+    }
+
+    async fn probe(&self) -> Result<(), Fault> {
+        self.inner.probe().await
     }
 }
 
