@@ -12,8 +12,8 @@ spec:
     http: [{hosts: ["s3.example.com"], methods: [PUT, HEAD]}]
     kubernetes:
       - {apiGroups: [""], resources: [secrets], names: ["*-login"], verbs: [get, create, replace]}
-      - {apiGroups: [""], resources: [services], verbs: [apply, get, delete, watch]}
-      - {apiGroups: [apps], resources: [statefulsets], verbs: [apply, get, delete, watch]}
+      - {apiGroups: [""], resources: [services], verbs: [apply, get, list, delete, watch]}
+      - {apiGroups: [apps], resources: [statefulsets], verbs: [apply, get, list, delete, watch]}
       # Only the host reads these: the watched objects, the handler's text, and the keys of the stores.
       - {apiGroups: [example.com], resources: [postgreses], verbs: [watch]}
       - {apiGroups: [""], resources: [configmaps], names: [postgres-operator], verbs: [get]}

@@ -188,7 +188,10 @@ impl RunObserver for Terminal {
             Notice::Started { digest } => (GOOD, "▶", format!("runs {digest:.19}…")),
             Notice::Swapped { digest, .. } => (GOOD, "▶", format!("now runs {digest:.19}…")),
             Notice::CanaryStarted { digest, percent } => {
-                let text = format!("runs {digest:.19}… as a canary on {percent} % of the objects");
+                let text = format!(
+                    "runs {digest:.19}… as a canary on {}",
+                    configurator_core::canary::share_of(*percent)
+                );
                 (GOOD, "▶", text)
             }
             Notice::RolledBack { message, .. } => (BAD, "✗", message.clone()),

@@ -85,6 +85,15 @@ impl Cohort {
     }
 }
 
+/// Names the objects of a canary for people. A step that selects by labels has no percentage.
+#[must_use]
+pub fn share_of(percent: u8) -> String {
+    match percent {
+        0 => "selected objects".to_owned(),
+        _ => format!("{percent} % of the objects"),
+    }
+}
+
 impl From<Fraction> for Cohort {
     fn from(fraction: Fraction) -> Self {
         Self {

@@ -301,7 +301,7 @@ impl RolloutStatus {
         }
     }
 
-    /// Returns a text that names both revisions, and the kinds and numbers of the rehearsed deletions.
+    /// Returns a text that names both revisions, the kinds and numbers of the rehearsed deletions, and the objects that fail.
     #[must_use]
     pub fn upgrade(&self) -> String {
         let effects = self
@@ -309,12 +309,14 @@ impl RolloutStatus {
             .iter()
             .flat_map(|rehearsal| &rehearsal.effects);
         let deletions = effects.filter(|group| group.effect == EffectSpec::Delete);
-        let deletions = Vec::from_iter(deletions.map(EffectStatus::count));
+        let failing = self.rehearsal.iter().flat_map(|it| &it.failing);
+        let failing = failing.chain(&self.excused).cloned();
+        let accepted = Vec::from_iter(deletions.map(EffectStatus::count).chain(failing));
         let mut approval = format!("{}..{}", self.from, self.revision);
-        if !deletions.is_empty() {
+        if !accepted.is_empty() {
             approval.push('-');
             approval.extend(
-                digest_of(deletions.iter().map(String::as_bytes))
+                digest_of(accepted.iter().map(String::as_bytes))
                     .chars()
                     .take(8),
             );

@@ -9,7 +9,7 @@ use configurator_cluster::impersonation::acting_as;
 use configurator_core::canary::Cohort;
 use configurator_core::document::Document;
 use configurator_core::handler::WatchEvent;
-use configurator_core::rollout::rehearsal::{Effect, End, Finding, Plan, Running, Summary};
+use configurator_core::rollout::rehearsal::{Effect, End, Finding, Plan, Running, Sequel, Summary};
 use configurator_core::run::RunMember;
 use configurator_resource::{EffectSpec, EffectStatus, RehearsalStatus};
 use futures::{StreamExt as _, stream};
@@ -119,9 +119,10 @@ impl Rehearsal {
             };
             (name, uid, finding)
         });
-        let (mut findings, mut summary) =
-            (findings.buffer_unordered(CONCURRENCY), Summary::default());
-        while let Some((name, uid, finding)) = findings.next().await {
+        let mut findings: Vec<_> = findings.buffer_unordered(CONCURRENCY).collect().await;
+        Finding::relate(&mut Vec::from_iter(findings.iter_mut().map(|(.., it)| it)));
+        let mut summary = Summary::default();
+        for (name, uid, finding) in findings {
             summary.add((&name, &uid), self.running(&uid).1, finding);
         }
         Ok(RehearsalStatus {
@@ -178,11 +179,12 @@ impl Rehearsal {
 }
 
 /// Returns a plan that says nothing.
-const fn lost() -> Plan {
+fn lost() -> Plan {
     Plan {
         writes: Vec::new(),
         end: End::Outage,
         waits: false,
+        sequel: Sequel::default(),
     }
 }
 

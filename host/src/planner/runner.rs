@@ -263,7 +263,7 @@ impl<'a> Runner<'a> {
                 message: shortened(&self.journal.redactor().redact(&failure.fault.message)),
             },
         };
-        self.journal.take_plan(end)
+        self.journal.take_plan(end, self.sequel().await)
     }
 
     async fn try_run(&self, owner: &Owner) -> Result<(), StopReason> {
@@ -322,7 +322,7 @@ impl<'a> Runner<'a> {
     async fn run_chain(&self, start: RunStart, owner: &Owner) -> Result<(), StopReason> {
         let (mut run, step) = Run::start(start, self.now());
         self.drive(&mut run, step, owner).await?;
-        self.sight.lock().requeue_at = run.requeue_at();
+        self.sight.lock().requeue = run.requeue_at().map(|due| due.since(self.now()));
         Ok(())
     }
 
@@ -446,6 +446,7 @@ impl<'a> Runner<'a> {
                 self.journal.approximate_from_now(Approximation::Generated);
             }
         }
+        (report.result.iter()).for_each(|output| self.sight.lock().note_output(output));
         Ok(report.result)
     }
 

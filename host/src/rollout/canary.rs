@@ -145,8 +145,8 @@ impl Canary {
         let digest = self.candidate.digest().to_string();
         let RunCounts { runs, faults } = counts;
         let message = format!(
-            "the canary {digest} handled {} % of the objects, and {faults} of its {runs} runs failed; at most {} % may fail, so new runs no longer use it",
-            self.policy.fraction.percent(),
+            "the canary {digest} handled {}, and {faults} of its {runs} runs failed; at most {} % may fail, so new runs no longer use it",
+            configurator_core::canary::share_of(self.policy.fraction.percent()),
             self.policy.max_faults
         );
         RolledBackStatus {

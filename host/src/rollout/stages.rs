@@ -131,13 +131,18 @@ impl Stages {
             widen(&mut self.proposed, stored.percent, stored.added.clone());
             self.entered = *stored;
         }
-        // An edit may have made the step larger.
-        if let (Stage::Step(number), true) = (stage_of(&self.proposed), is_leader) {
-            let mut proposed = std::mem::take(&mut self.proposed);
-            self.add_share(&mut proposed, number);
-            proposed.since.get_or_insert_with(|| now.to_string());
-            self.proposed = proposed;
+        if let (Stage::Step(_), true) = (stage_of(&self.proposed), is_leader) {
+            self.proposed.since.get_or_insert_with(|| now.to_string());
         }
+    }
+
+    /// Gives the proposed step all objects of its percentage, which an edit may have raised.
+    pub(crate) fn fill(&mut self) {
+        let mut proposed = std::mem::take(&mut self.proposed);
+        if let Stage::Step(number) = stage_of(&proposed) {
+            self.add_share(&mut proposed, number);
+        }
+        self.proposed = proposed;
     }
 
     /// Returns the step with this number. An edit may have removed it, which leaves the last one.
@@ -178,7 +183,7 @@ impl Stages {
     }
 
     pub(crate) fn propose(&mut self, stage: Stage) {
-        let mut proposed = std::mem::take(&mut self.proposed);
+        let proposed = &mut self.proposed;
         let (name, steps) = (&proposed.revision, self.steps.len());
         (proposed.stage, proposed.step, proposed.message) = match stage {
             Stage::Pending => (
@@ -198,11 +203,6 @@ impl Stages {
             ),
         };
         proposed.held_step = None;
-        match stage {
-            Stage::Step(number) => self.add_share(&mut proposed, number),
-            Stage::Pending | Stage::Promoted => {}
-        }
-        self.proposed = proposed;
     }
 
     /// Proposes the stage after the one that this host has entered, unless that waits for an approval or for its objects.
@@ -224,6 +224,7 @@ impl Stages {
             self.excuse_failures();
         }
         self.propose(next);
+        self.fill();
         self.proposed.since = self.proposed.step.map(|_| now.to_string());
     }
 
@@ -304,8 +305,8 @@ impl Stages {
             .map(String::as_str)
     }
 
-    /// Returns the number of the last approved step, or 0 if the approval names only the upgrade. An approval of deletions also covers a
-    /// rehearsal that has found none.
+    /// Returns the number of the last approved step, or 0 if the approval names only the upgrade. An approval of deletions or failures also
+    /// covers a rehearsal that has found none.
     fn approved_step(&self) -> Option<usize> {
         let approved = self.spec().approved.as_ref()?;
         let rest = approved.strip_prefix(&self.proposed.upgrade())?;

@@ -249,8 +249,11 @@ fn summary(status: &ConfiguratorStatus) -> Vec<[String; 2]> {
             awaits => format!("; the promotion waits {awaits}"),
         };
         format!(
-            "{} on {} % of the objects; {} of {} runs were faulty{waits}",
-            canary.digest, canary.percent, canary.faults, canary.runs
+            "{} on {}; {} of {} runs were faulty{waits}",
+            canary.digest,
+            configurator_core::canary::share_of(canary.percent),
+            canary.faults,
+            canary.runs
         )
     });
     let rolled_back = (status.rolled_back.as_ref())

@@ -1,6 +1,7 @@
 //! Compares the plans of two revisions for each object, and groups what the new one does differently.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use crate::canary::position;
 use crate::fault::FaultKind;
@@ -92,6 +93,37 @@ pub enum End {
     },
 }
 
+/// How far a plan follows requeues in time.
+pub const HORIZON: Duration = Duration::from_mins(10);
+
+/// The group, the resource, the namespace and the name of a Kubernetes object.
+pub type Place = [String; 4];
+
+/// What may make a handler go on after the end of its plan.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Sequel {
+    /// The delay after which the last run asks for another.
+    pub requeue: Option<Duration>,
+    /// True if a run has asked an outside server or a container.
+    pub asks_outside: bool,
+    /// The objects that the plan has read, and has not changed.
+    pub read: BTreeSet<Place>,
+    /// The objects that it has changed.
+    pub changed: BTreeSet<Place>,
+}
+
+impl Sequel {
+    /// Returns whether a run waits for something, unlike one that only recurs as it does on the `stable` revision. `has_effects` is true if
+    /// the upgrade changes something, to which an outside server may react.
+    fn waits(&self, stable: &Self, has_effects: bool) -> bool {
+        self.requeue.is_some_and(|delay| {
+            // Periods may have some jitter.
+            stable.requeue.is_none_or(|period| delay < period / 2)
+                || has_effects && self.asks_outside && delay <= HORIZON
+        })
+    }
+}
+
 /// What one revision would do for one object.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Plan {
@@ -101,6 +133,8 @@ pub struct Plan {
     pub end: End,
     /// True if the run would wait for a member.
     pub waits: bool,
+    /// What may follow.
+    pub sequel: Sequel,
 }
 
 /// An effect on one kind of object.
@@ -127,6 +161,10 @@ pub struct Finding {
     is_unready: bool,
     /// True if that revision lacks a permission.
     is_denied: bool,
+    /// See [`Sequel::read`].
+    read: BTreeSet<Place>,
+    /// What the new revision changes, if it has an effect.
+    changed: BTreeSet<Place>,
 }
 
 impl Finding {
@@ -165,11 +203,20 @@ impl Finding {
                 finding.compare(write, new, (opposite, has_fewer(write)));
             }
         }
+        let has_effects = !finding.effects.is_empty();
+        finding.read.clone_from(&new.sequel.read);
+        (finding.changed).extend(new.sequel.changed.iter().filter(|_| has_effects).cloned());
         match &new.end {
+            End::Complete if new.sequel.waits(&stable.sequel, has_effects) => {
+                finding.add(Effect::Unknown, "", []);
+            }
             End::Complete => {}
             End::Incomplete | End::Outage => finding.add(Effect::Unknown, "", []),
             end if end.failure() == stable.end.failure() => {
                 (finding.is_broken, finding.is_denied) = (true, false);
+            }
+            End::Failed { kind, .. } if *kind == FaultKind::HttpUnavailable.name() => {
+                finding.add(Effect::Unknown, "", []);
             }
             End::Failed { kind, message, .. } => {
                 finding.add(Effect::Failure, kind, []);
@@ -177,6 +224,19 @@ impl Finding {
             }
         }
         finding
+    }
+
+    /// Gives the effect `Unknown` to each object that reads what the upgrade of another one changes.
+    pub fn relate(findings: &mut [&mut Self]) {
+        let changed = findings
+            .iter_mut()
+            .flat_map(|it| std::mem::take(&mut it.changed));
+        let changed = BTreeSet::from_iter(changed);
+        for finding in findings {
+            if !std::mem::take(&mut finding.read).is_disjoint(&changed) {
+                finding.add(Effect::Unknown, "", []);
+            }
+        }
     }
 
     /// Adds what the `other` plan lacks of a write. If it lacks the whole write, the effect is that of `alone`. `has_fewer` is true if the
@@ -415,6 +475,7 @@ mod tests {
             writes: writes.collect(),
             end,
             waits: false,
+            sequel: Sequel::default(),
         }
     }
 
@@ -424,6 +485,29 @@ mod tests {
             format!("{effect:?} {kind}{}", String::from_iter(paths))
         });
         Vec::from_iter(texts).join("; ")
+    }
+
+    #[test]
+    fn a_requeue_is_unknown_unless_it_recurs_as_before_and_a_missing_server_is_no_failure() {
+        let with = |seconds: Option<u64>| {
+            let mut plan = plan(&[], End::Complete);
+            plan.sequel.requeue = seconds.map(Duration::from_secs);
+            plan
+        };
+        for (stable, new, expected) in [
+            (None, Some(86_400), "Unknown "),
+            (Some(300), Some(5), "Unknown "),
+            (Some(300), Some(280), ""),
+            (Some(5), None, ""),
+        ] {
+            assert_eq!(effects(&with(stable), &with(new)), expected);
+        }
+        let end = End::Failed {
+            kind: FaultKind::HttpUnavailable.name(),
+            signature: String::new(),
+            message: String::new(),
+        };
+        assert_eq!(effects(&with(None), &plan(&[], end)), "Unknown ");
     }
 
     #[test]

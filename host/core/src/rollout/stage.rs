@@ -123,6 +123,12 @@ impl Evidence<'_> {
         has_objects && (is_empty || counts.runs <= counts.faults)
     }
 
+    /// Returns whether all objects of the step are known to be ready, so that an edit may give it further ones.
+    #[must_use]
+    pub fn is_sound(&self) -> bool {
+        self.census.unready == 0 && self.progress.objects.is_some_and(|it| it.awaited == 0)
+    }
+
     /// Decides about a canary or a step that started at `started_at`.
     #[must_use]
     pub fn verdict(&self, policy: &CanaryPolicy, started_at: Timestamp, now: Timestamp) -> Verdict {

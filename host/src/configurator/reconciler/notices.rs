@@ -31,7 +31,10 @@ impl Reconciler {
             Notice::CanaryStarted { digest, percent } => {
                 self.series.module_changed("canary_started");
                 tracing::info!(configurator = %key, digest, percent, "a canary started");
-                let message = format!("new runs of {percent} % of the objects use {digest}");
+                let message = format!(
+                    "new runs of {} use {digest}",
+                    configurator_core::canary::share_of(*percent)
+                );
                 let action = format!("Start canary {digest}");
                 HostEvent::normal(subject(), "CanaryStarted", action, message)
             }

@@ -2,7 +2,9 @@
 
 use configurator_core::digest::digest_of;
 use configurator_core::fault::Fault;
-use configurator_core::rollout::rehearsal::{End, Plan, REPLICAS, Verb, Write, restarting_paths};
+use configurator_core::rollout::rehearsal::{
+    End, Plan, REPLICAS, Sequel, Verb, Write, restarting_paths,
+};
 use parking_lot::{Mutex, MutexGuard};
 use serde_json::{Value, json};
 
@@ -176,7 +178,7 @@ impl Journal {
     }
 
     /// Takes the writes without their values. `end` is how the run has ended.
-    pub(crate) fn take_plan(&self, end: End) -> Plan {
+    pub(crate) fn take_plan(&self, end: End, sequel: Sequel) -> Plan {
         let State {
             mut writes,
             changes,
@@ -193,6 +195,7 @@ impl Journal {
                 .collect();
         }
         Plan {
+            sequel,
             writes,
             end: match end {
                 _ if has_outage => End::Outage,

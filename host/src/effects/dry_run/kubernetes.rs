@@ -2,7 +2,7 @@
 
 mod foresight;
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -20,6 +20,7 @@ use configurator_core::request::{
     KubernetesRequest, KubernetesVerb, Operation, SinkName, api_version,
 };
 use configurator_core::result::SinkResponse;
+use configurator_core::rollout::rehearsal::Place;
 use configurator_schema::builtin_defaults;
 use configurator_sinks::kubernetes::{KubernetesSink, metadata};
 use configurator_sinks::{Scope, Sink, misrouted};
@@ -48,6 +49,8 @@ pub(crate) struct DryRunKubernetes {
     planned: Mutex<HashMap<Key, PlannedObject>>,
     /// The keys whose writes changed something, with each replaced value and its successor.
     changed: Mutex<HashMap<Key, Vec<(Value, Value)>>>,
+    /// The objects that the plan has asked for by name, or has found in a list.
+    read: Mutex<BTreeSet<Place>>,
     /// The writes of the current run, and of the earlier ones.
     requests: Mutex<(Vec<KubernetesRequest>, Vec<KubernetesRequest>)>,
 }
@@ -79,6 +82,7 @@ impl DryRunKubernetes {
             journal,
             planned: Mutex::default(),
             changed: Mutex::default(),
+            read: Mutex::default(),
             requests: Mutex::default(),
         }
     }
@@ -188,6 +192,12 @@ impl DryRunKubernetes {
                 };
             }
             (Some(PlannedObject::Created(object)), _) => {
+                predict(call, Some(object), Approximation::EarlierWrite)
+            }
+            // The server would refuse a precondition with that version.
+            (Some(PlannedObject::Updated(object)), _)
+                if foresight::has_planned_version(&object) =>
+            {
                 predict(call, Some(object), Approximation::EarlierWrite)
             }
             (Some(PlannedObject::Updated(object)), _) => {
@@ -427,6 +437,10 @@ impl Sink for DryRunKubernetes {
         if subresource.is_some_and(|name| !SUBRESOURCES.contains(&name)) {
             return UnsentSink(self.journal.clone())
                 .execute(operation, scope)
+                .await;
+        }
+        if request.verb == KubernetesVerb::Get {
+            self.note_read(request, [&request.namespace, &request.name])
                 .await;
         }
         match (request.verb, self.planned(request).await) {

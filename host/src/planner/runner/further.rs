@@ -7,9 +7,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use configurator_core::handler::{HandlerInput, WatchEvent};
+use configurator_core::effect::only_reads;
+use configurator_core::handler::{HandlerInput, HandlerOutput, WatchEvent};
+use configurator_core::request::Operation;
 use configurator_core::rollout::outlook::{Foresight, Outlook};
-use configurator_core::time::Timestamp;
+use configurator_core::rollout::rehearsal::{HORIZON, Sequel};
 use serde_json::Value;
 
 use super::{Owner, Runner, StopReason};
@@ -18,8 +20,8 @@ use crate::telemetry::redaction::results_in;
 
 /// The most runs in a row, and the most rounds of assumptions.
 const MAX_RUNS: usize = 6;
-/// How far a plan follows requeues in time. What is due later, such as a rotation, belongs to no upgrade.
-const HORIZON: Duration = Duration::from_mins(10);
+/// The resources whose objects come and go with the Pods of a workload or a Job. No plan can show them.
+const DERIVED: [&str; 4] = ["pods", "replicasets", "endpoints", "endpointslices"];
 
 /// What the handlers of a plan have seen, and what the latest run has left.
 #[derive(Default)]
@@ -29,7 +31,11 @@ pub(super) struct Sight {
     objects: BTreeSet<[String; 3]>,
     /// The owner's new status, as a merge patch.
     pub(super) status: Option<Value>,
-    pub(super) requeue_at: Option<Timestamp>,
+    /// The delay after which it asks for another run.
+    pub(super) requeue: Option<Duration>,
+    asks_outside: bool,
+    /// True if a handler has read one of the [`DERIVED`] resources.
+    reads_derived: bool,
     /// True after the first run.
     pub(super) is_further: bool,
 }
@@ -41,6 +47,18 @@ impl Sight {
             self.has_results = true;
             let objects = result.query_objects.iter();
             (self.objects).extend(objects.map(|object| name_of(&object.to_value())));
+        }
+    }
+
+    pub(super) fn note_output(&mut self, output: &HandlerOutput) {
+        for request in output
+            .reads
+            .iter()
+            .chain(&output.requests.resource_requests)
+        {
+            self.asks_outside |= only_reads(&request.operation);
+            self.reads_derived |= !request.operation.is_mutating()
+                && matches!(&request.operation, Operation::Kubernetes(it) if DERIVED.contains(&&*it.plural));
         }
     }
 }
@@ -84,11 +102,25 @@ impl Runner<'_> {
             end = Ok(());
             assumed.extend(open);
         }
+        let requeue = self.sight.lock().requeue;
         if !depends && !assumed.is_empty() {
             let mark = self.journal.begin_run();
             self.assume(&assumed, Outlook::Fails).await;
             depends = self.settle(&mut owner, true).await.has_written;
             self.journal.truncate(mark);
+            self.sight.lock().requeue = requeue;
+        }
+        let open = self.kubernetes.open_ends().await;
+        if let Some([kind, namespace, name]) =
+            open.iter().find(|it| it.has_pods()).map(|it| &it.name)
+            && self.sight.lock().reads_derived
+        {
+            self.journal.end_early(format!(
+                "the handlers look at Pods, and only the cluster can tell what becomes of those of {kind} {namespace}/{name}"
+            ));
+        }
+        if requeue.is_some() && self.journal.has_written_since(mark) {
+            (self.journal).note("the handlers ask for another run, which may make further changes");
         }
         if let Some([kind, namespace, name]) =
             assumed.first().map(|it| &it.name).filter(|_| depends)
@@ -100,6 +132,18 @@ impl Runner<'_> {
         end
     }
 
+    /// Returns what may make the handlers go on after this plan.
+    pub(super) async fn sequel(&self) -> Sequel {
+        let (read, changed) = self.kubernetes.places().await;
+        let sight = self.sight.lock();
+        Sequel {
+            requeue: sight.requeue,
+            asks_outside: sight.asks_outside,
+            read,
+            changed,
+        }
+    }
+
     async fn assume(&self, ends: &[OpenEnd], outlook: Outlook) {
         for end in ends {
             self.kubernetes.assume(end, outlook).await;
@@ -109,14 +153,10 @@ impl Runner<'_> {
     /// Repeats the run until it can find nothing new. `has_changed` is true if objects have changed since the last one began.
     async fn settle(&self, owner: &mut Owner, mut has_changed: bool) -> Settled {
         let (mut has_written, mut end) = (false, Ok(()));
-        for _ in 0..MAX_RUNS {
-            let (status, requeue_at, has_results) = {
+        for left in (0..MAX_RUNS).rev() {
+            let (status, requeue, has_results) = {
                 let mut sight = self.sight.lock();
-                (
-                    sight.status.take(),
-                    sight.requeue_at.take(),
-                    sight.has_results,
-                )
+                (sight.status.take(), sight.requeue, sight.has_results)
             };
             let (before, kind) = (owner.object.clone(), &self.loaded.resource);
             if let Some(mut changed) = self.kubernetes.changed_object(kind, &before).await {
@@ -129,12 +169,15 @@ impl Runner<'_> {
                 json_patch::merge(&mut owner.object, &status);
             }
             let may_differ =
-                owner.object != before || has_changed && (has_results || requeue_at.is_some());
-            if !may_differ || end.is_err() || self.journal.has_unsent() {
+                owner.object != before || has_changed && (has_results || requeue.is_some());
+            let horizon = self.started_at.after(HORIZON);
+            let due = (requeue.map(|delay| self.now().after(delay))).filter(|due| *due <= horizon);
+            if !may_differ && due.is_none() || end.is_err() || self.journal.has_unsent() {
                 return Settled { has_written, end };
             }
-            if let Some(due) = requeue_at.filter(|due| *due <= self.started_at.after(HORIZON)) {
-                *self.now.lock() = due;
+            if let Some(due) = due {
+                // A handler that polls may wait for the time, so one run stands for all that are left.
+                *self.now.lock() = if may_differ && left > 2 { due } else { horizon };
             }
             let mark = self.journal.begin_run();
             self.kubernetes.begin_run().await;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use configurator_sdk::kubernetes::CONFIG_MAP;
+use configurator_sdk::kubernetes::{CONFIG_MAP, POD};
 use configurator_sdk::{Cluster, DesiredEntry, DesiredSet, HandlerError, OnImmutable, Output};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -62,6 +62,41 @@ pub fn upgrade(owner: Value, cluster: &Cluster) -> Result<Output, HandlerError> 
             let migration = job(&format!("{name}-migrate"), &image);
             set.push(migration.on_immutable(OnImmutable::Recreate));
         }
+        "versions" => {
+            let stored = cluster.member("page")?;
+            stamp = text(stored.as_ref(), "/metadata/resourceVersion").unwrap_or_default();
+        }
+        "follows" => {
+            let other: Option<Value> = cluster.get(CONFIG_MAP, (&*namespace, "a0-page"))?;
+            data = json!({});
+            stamp = text(other.as_ref(), "/data/setting").unwrap_or_default();
+        }
+        // The last two run every five seconds, whether or not they wait for something.
+        "drains" | "ticks" | "polls" => {
+            let stored = cluster.member("page")?;
+            let now = &cluster.input().context.now;
+            let minute = now.get(..16).unwrap_or_default().to_owned();
+            let is_known = text(stored.as_ref(), "/data/next").as_ref() == Some(&image);
+            let since = text(stored.as_ref(), "/data/since").filter(|_| is_known);
+            let since = since.unwrap_or(minute.clone());
+            data = json!({"setting": revision.setting, "next": image, "since": since});
+            let is_done = match &*habit {
+                "polls" => cluster.fetch("https://api.example/version")?.body == image.as_bytes(),
+                _ => since != minute,
+            };
+            let web = cluster.member("web")?;
+            let running = text(web.as_ref(), "/spec/template/spec/containers/0/image");
+            image = running.filter(|_| !is_done).unwrap_or(image);
+            if image != revision.image || habit != "drains" {
+                output = output.again_after(Duration::from_secs(5));
+            }
+        }
+        "lists" => {
+            set.push(job(&format!("{name}-{}", revision.setting), "migrate"));
+            let pod: Option<Value> = cluster.get(POD, (&*namespace, &*name))?;
+            stamp = text(pod.as_ref(), "/status/phase").unwrap_or_default();
+        }
+        "sleeps" if revision.setting != "0" => output = output.again_after(Duration::from_hours(1)),
         "asks" => drop(cluster.fetch("https://api.example/version")?),
         "copies" => drop(cluster.member::<Value>("web")?),
         _ => {}

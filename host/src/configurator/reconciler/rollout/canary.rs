@@ -92,6 +92,7 @@ impl Reconciler {
             return self.roll_back(candidate.identity.rejection(message));
         }
         let is_empty = evidence.census.fit == 0;
+        let is_sound = evidence.is_sound();
         let halt = match &evidence.census.example {
             Some(example) => format!(
                 "{} not ready: {example}",
@@ -117,7 +118,7 @@ impl Reconciler {
             self.status_reporter.schedule_write();
         }
         if let Some(verdict) = verdict.filter(|verdict| !(stays && *verdict == Verdict::Wait)) {
-            self.act_on(verdict, &halt, is_empty);
+            self.act_on(verdict, &halt, [is_empty, is_sound]);
         }
     }
 
@@ -130,13 +131,17 @@ impl Reconciler {
     }
 
     /// `halt` says what a halted step waits for. `is_empty` is true if the step has no object that could pass it.
-    fn act_on(&mut self, verdict: Verdict, halt: &str, is_empty: bool) {
+    fn act_on(&mut self, verdict: Verdict, halt: &str, [is_empty, is_sound]: [bool; 2]) {
         let Some(candidate) = &mut self.rollouts.candidate else {
             return;
         };
         let stages = &mut candidate.stages;
         stages.propose(stages.stage());
+        if is_sound {
+            stages.fill();
+        }
         match verdict {
+            Verdict::Pass if !stages.is_current() => {}
             Verdict::Wait | Verdict::RollBack => {}
             Verdict::Halt => {
                 stages.halt(halt);

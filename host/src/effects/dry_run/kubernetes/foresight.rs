@@ -1,16 +1,27 @@
 //! Shows the planned objects to the further runs of a plan, with the statuses that they may get.
 
+use std::collections::BTreeSet;
+
 use configurator_cluster::objects::text;
 use configurator_core::document::Document;
+use configurator_core::graph::data::is_custom;
 use configurator_core::request::{KubernetesRequest, api_version};
 use configurator_core::result::SinkResponse;
 use configurator_core::rollout::outlook::{Foresight, Outlook, Written};
+use configurator_core::rollout::rehearsal::Place;
 use configurator_schema::labels;
 use configurator_sinks::kubernetes::metadata;
 use kube::api::ApiResource;
 use serde_json::Value;
 
 use super::{DryRunKubernetes, Key, PlannedObject};
+
+/// The resource version of an object that an earlier run of the plan has changed. A dry run leaves the stored one.
+const PLANNED_VERSION: &str = "999999999999999999";
+
+pub(super) fn has_planned_version(object: &Value) -> bool {
+    text(object, "/metadata/resourceVersion") == PLANNED_VERSION
+}
 
 /// A planned object whose next status only the cluster can tell.
 pub(crate) struct OpenEnd {
@@ -22,6 +33,13 @@ pub(crate) struct OpenEnd {
     outlooks: [Value; 2],
 }
 
+impl OpenEnd {
+    pub(crate) fn has_pods(&self) -> bool {
+        let [group, plural, ..] = &self.key;
+        matches!(&**group, "apps" | "batch") || plural == "pods" || is_custom(group)
+    }
+}
+
 /// Returns the kind, the namespace and the name of an object.
 pub(crate) fn name_of(object: &Value) -> [String; 3] {
     ["/kind", "/metadata/namespace", "/metadata/name"].map(|path| text(object, path).to_owned())
@@ -30,8 +48,33 @@ pub(crate) fn name_of(object: &Value) -> [String; 3] {
 impl DryRunKubernetes {
     /// Starts a further run.
     pub(crate) async fn begin_run(&self) {
+        let (mut planned, changed) = (self.planned.lock().await, self.changed.lock().await);
+        for key in changed.keys() {
+            if let Some(PlannedObject::Created(object) | PlannedObject::Updated(object)) =
+                planned.get_mut(key)
+                && let Some(Value::Object(metadata)) = object.get_mut("metadata")
+            {
+                metadata.insert("resourceVersion".to_owned(), PLANNED_VERSION.into());
+            }
+        }
         let (current, earlier) = &mut *self.requests.lock().await;
         earlier.append(current);
+    }
+
+    pub(super) async fn note_read(
+        &self,
+        request: &KubernetesRequest,
+        [namespace, name]: [&String; 2],
+    ) {
+        let place = [&request.group, &request.plural, namespace, name];
+        self.read.lock().await.insert(place.map(String::clone));
+    }
+
+    /// Returns the objects that the plan has only read, and those that it has changed.
+    pub(crate) async fn places(&self) -> (BTreeSet<Place>, BTreeSet<Place>) {
+        let changed = self.changed.lock().await;
+        let changed = BTreeSet::from_iter(changed.keys().cloned().map(|[place @ .., _]| place));
+        (&*self.read.lock().await - &changed, changed)
     }
 
     /// Returns whether an earlier run has sent this very write. A prediction of its effect would only show what the server adds.
@@ -107,6 +150,10 @@ impl DryRunKubernetes {
         request: &KubernetesRequest,
         answer: &mut SinkResponse,
     ) {
+        for object in &answer.query_objects {
+            let [_, namespace, name] = name_of(&object.to_value());
+            self.note_read(request, [&namespace, &name]).await;
+        }
         let (planned, changed) = (self.planned.lock().await, self.changed.lock().await);
         let mut keys =
             Vec::from_iter(changed.keys().filter(|[group, plural, namespace, _, sub]| {

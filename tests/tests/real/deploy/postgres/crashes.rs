@@ -11,6 +11,7 @@ const SECRETS: [&str; 2] = [SUPERUSER, WEB];
 
 // These scripts run in place of `psql`.
 const NEVER_STARTED: &str = "bin/pause; exit 1";
+const UNANSWERED: &str = "bin/pause; exit 1 # query";
 const UNCOMMITTED: &str = r#"sed 's|^COMMIT;|\\! bin/pause\n\\quit|' | "$real" "$@""#;
 const COMMITTED: &str = r#""$real" "$@" && bin/pause"#;
 const LATE: &str = r#"bin/pause; "$real" "$@""#;
@@ -35,7 +36,7 @@ async fn secrets_and_server_agree_after_a_kill_at_each_point_of_a_rotation() -> 
     scene
         .cluster
         .kubectl(&format!("label secret {WEB} edited=yes"), "");
-    fs::write(scene.container.folder().join("hook"), NEVER_STARTED)?;
+    fs::write(scene.container.folder().join("hook"), UNANSWERED)?;
     resume(&scene)?;
     until_file(&scene, "paused");
     scene.kill_host();

@@ -20,10 +20,11 @@ use crate::deploy::least_privilege::Account;
 
 const POD: &str = "shop-postgres-0";
 
-/// Runs `$real`. The file `hook` replaces it once, for the first script that lacks the password in the file `old`.
+/// Runs `$real`. The file `hook` replaces it once, for the first script that lacks the password in the file `old`. A hook
+/// with the word `query` also replaces a query.
 const PSQL: &str = r#"
 cat > script.$$
-if [ -e hook ] && grep -qF COMMIT script.$$ && ! grep -qFf old script.$$ && mv hook hook.$$; then
+if [ -e hook ] && { grep -qF COMMIT script.$$ || grep -qw query hook; } && ! grep -qFf old script.$$ && mv hook hook.$$; then
     (. ./hook.$$) < script.$$ > output.$$ 2>&1
     code=$?
     cat output.$$

@@ -162,6 +162,52 @@ async fn an_approved_failure_gets_the_revision_at_once_and_holds_nothing() -> Re
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_approval_excuses_only_the_failures_that_the_person_has_seen() -> Result<()> {
+    let rollout = json!({"rehearse": {}, "canary": {"steps": [1], "duration": "20s"}});
+    let site = Site::start(27, 1, &rollout).await?;
+    site.owners(2, &images(&["web:1", "web:2"])).await?;
+    site.declare(&revision(2, 2, &rollout)).await?;
+    site.until("/rollout/stage", "Held").await?;
+    site.owner("late", &[json!([web("web:1")]), Value::Null])
+        .await?;
+    approve(&site).await?;
+    site.pass(60).await?;
+    let status = site.status().await?;
+    ensure!(
+        status["rollout"]["stage"] == "Held" && site.with("web:2").await?.is_empty(),
+        "{status}"
+    );
+    approve(&site).await?;
+    site.until("/rollout/stage", "Promoted").await?;
+    site.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_edit_enlarges_a_step_only_while_its_objects_are_ready() -> Result<()> {
+    for (image, grows) in [("broken", false), ("web:2", true)] {
+        let rollout = |percent: u8| json!({"canary": {"steps": [percent], "duration": "5m"}});
+        let site = Site::start(28, 1, &rollout(30)).await?;
+        site.owners(10, &images(&["web:1", image])).await?;
+        site.declare(&revision(2, 2, &rollout(30))).await?;
+        site.pass(30).await?;
+        let before = site.with(image).await?;
+        site.declare(&revision(2, 2, &rollout(99))).await?;
+        site.pass(if grows { 60 } else { 400 }).await?;
+        let status = site.status().await?;
+        ensure!(
+            !before.is_empty() && status["rollout"]["step"] == 1,
+            "{status}"
+        );
+        ensure!(
+            (site.with(image).await? != before) == grows,
+            "{image}: {status}"
+        );
+        site.stop().await?;
+    }
+    Ok(())
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_rollback_ends_with_its_pin() -> Result<()> {
     let rollout = json!({"rehearse": {}});
     let site = Site::start(25, 1, &rollout).await?;

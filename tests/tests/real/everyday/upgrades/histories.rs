@@ -22,8 +22,9 @@ use crate::everyday::promises::replay;
 use crate::everyday::stage::object;
 use crate::sets::scene::CONFIG_MAP;
 
-const HABITS: [&str; 7] = [
+const HABITS: [&str; 8] = [
     "plain",
+    "drains",
     "hashes",
     "waits",
     "requeues",
@@ -229,6 +230,7 @@ async fn the_summary_shows_what_later_runs_do() -> Result<()> {
             ..FIRST
         },
     );
+    let mut wrong = Vec::new();
     let restart = "1 restarts a Deployment (/spec/template/spec/containers/0/image)";
     for (habit, revision, summary) in [
         ("asks", image, restart.to_owned()),
@@ -236,15 +238,42 @@ async fn the_summary_shows_what_later_runs_do() -> Result<()> {
         ("requeues", image, format!("{restart}; 1 updates a ConfigMap (/data/next)")),
         ("waits", image, format!("1 deletes a Job; {restart}; 1 creates a Job; 1 unknown")),
         ("hashes", setting, "1 restarts a Deployment (/spec/template/metadata/annotations/stamp); 1 updates a ConfigMap (/data/setting)".to_owned()),
+        ("drains", image, format!("{restart}; 1 updates a ConfigMap (/data/next, …)")),
+        ("ticks", image, format!("{restart}; 1 updates a ConfigMap (/data/next, …)")),
+        ("polls", image, "1 updates a ConfigMap (/data/next, …); 1 unknown".to_owned()),
+        ("sleeps", setting, "1 updates a ConfigMap (/data/setting); 1 unknown".to_owned()),
+        ("lists", setting, "1 deletes a Job; 1 updates a ConfigMap (/data/setting); 1 creates a Job; 1 unknown".to_owned()),
+        ("versions", setting, "1 restarts a Deployment (/spec/template/metadata/annotations/stamp); 1 updates a ConfigMap (/data/setting)".to_owned()),
         ("plain", Revision { replicas: 1, ..FIRST }, "1 restarts a Deployment (/spec/replicas)".to_owned()),
     ] {
-        let site = start(0, 1, &[habit]).await?;
-        site.declare(&revision.spec()).await?;
-        let status = site.until("/rollout/stage", "Held").await?;
-        let message = text(&status, "/rollout/message");
-        ensure!(message.contains(&format!("0 unchanged; {summary}. To roll")), "{habit}: {message}");
-        site.stop().await?;
+        let message = summary_of(&[habit], revision).await?;
+        if !message.contains(&format!("0 unchanged; {summary}. To roll")) {
+            wrong.push(format!("{habit}: {message}"));
+        }
     }
+    ensure!(wrong.is_empty(), "{wrong:#?}");
+    Ok(())
+}
+
+/// Returns the message of a rollout some time after the commit of a revision.
+async fn summary_of(habits: &[&str], revision: Revision) -> Result<String> {
+    let site = start(0, 1, habits).await?;
+    site.pass(60).await?;
+    site.declare(&revision.spec()).await?;
+    site.pass(10).await?;
+    let message = text(&site.status().await?, "/rollout/message").to_owned();
+    site.stop().await.map(|()| message)
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_object_that_reads_what_the_upgrade_of_another_one_changes_is_unknown() -> Result<()> {
+    let revision = Revision {
+        setting: 1,
+        ..FIRST
+    };
+    let message = summary_of(&["plain", "follows"], revision).await?;
+    let summary = "0 unchanged; 1 updates a ConfigMap (/data/setting); 1 unknown";
+    ensure!(message.contains(summary), "{message}");
     Ok(())
 }
 
