@@ -67,6 +67,11 @@ impl HandlerStatus {
         Ok(())
     }
 
+    /// Returns whether [`take_applied`](Self::take_applied) would return an object that passes a test.
+    pub(crate) fn has_applied(&self, test: impl FnOnce(&Value) -> bool) -> bool {
+        self.applied.lock().as_ref().is_some_and(test)
+    }
+
     /// Returns the object as the last write left it. Returns `None` if there was no write since the last call.
     pub(crate) fn take_applied(&self) -> Option<Value> {
         self.applied.lock().take()

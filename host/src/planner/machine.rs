@@ -27,6 +27,14 @@ const MAX_EVENTS: usize = 200;
 
 type Results = Vec<(String, ResultEntry)>;
 
+/// Where the machine of a preview has come to rest.
+#[derive(PartialEq, Eq)]
+pub(super) enum Rest {
+    /// It has only run the upkeep of the phase that it was in, which has events.
+    InPlace,
+    Elsewhere,
+}
+
 struct MachinePreview<'a> {
     runner: &'a Runner<'a>,
     owner: &'a Owner,
@@ -43,7 +51,7 @@ pub(super) async fn preview(
     runner: &Runner<'_>,
     owner: &Owner,
     mut start: RunStart,
-) -> Result<(), StopReason> {
+) -> Result<Rest, StopReason> {
     let (resource, key) = (runner.loaded.resource.clone(), runner.key.clone());
     let Some(store) = StateStore::new(
         runner.client.clone(),
@@ -52,7 +60,7 @@ pub(super) async fn preview(
         runner.config.clone(),
         key,
     ) else {
-        return Ok(());
+        return Ok(Rest::Elsewhere);
     };
     let state = match store
         .load(&owner.key(), owner.uid(), &[])
@@ -93,8 +101,8 @@ pub(super) async fn preview(
 }
 
 impl MachinePreview<'_> {
-    async fn run(mut self) -> Result<(), StopReason> {
-        let now = self.runner.now();
+    async fn run(mut self) -> Result<Rest, StopReason> {
+        let (now, visit) = (self.runner.now(), self.state.visit);
         let observed = Event::Observed {
             is_changed: self.owner.event == WatchEvent::Modified,
             is_canceled: is_marked_cancelled(self.owner.object.get("metadata")),
@@ -114,7 +122,7 @@ impl MachinePreview<'_> {
             }
         }
         let Some(phase) = self.machine.phase(&self.state.phase) else {
-            return Ok(());
+            return Ok(Rest::Elsewhere);
         };
         if let PhaseKind::Active { .. } = phase.kind {
             self.runner.journal.end_early(format!(
@@ -128,8 +136,12 @@ impl MachinePreview<'_> {
                 Vec::new(),
             )
             .await?;
+            let has_events = matches!(&phase.kind, PhaseKind::Stable(all) if !all.is_empty());
+            if has_events && self.state.visit == visit {
+                return Ok(Rest::InPlace);
+            }
         }
-        Ok(())
+        Ok(Rest::Elsewhere)
     }
 
     async fn execute(&mut self, action: Action) -> Result<Option<Event>, StopReason> {

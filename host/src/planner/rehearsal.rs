@@ -168,10 +168,22 @@ impl Rehearsal {
             answers: Answers::default(),
         };
         let (now, mut plans) = (self.host.clock.now(), revisions.map(|_| lost()));
-        for (plan, revision) in plans.iter_mut().zip(revisions) {
-            let runner = Runner::new(&self.host, revision, &clients, now);
+        let runners = revisions.map(|it| Box::new(Runner::new(&self.host, it, &clients, now)));
+        for (plan, runner) in plans.iter_mut().zip(&runners) {
             if let Ok(planned) = tokio::time::timeout(TIMEOUT, runner.rehearse(owner)).await {
                 *plan = planned;
+            }
+        }
+        // A handler may note the time, and act in whichever run comes after its wait.
+        if let ([_, new], [_, runner]) = (&plans[..], &runners[..])
+            && new.end == End::Complete
+            && runner.has_left_traces()
+        {
+            for (plan, runner) in plans.iter_mut().zip(&runners) {
+                match tokio::time::timeout(TIMEOUT, Box::pin(runner.rehearse_later())).await {
+                    Ok(later) if later.end != End::Outage => plan.sequel.later = later.outline(),
+                    _ => plan.end = End::Outage,
+                }
             }
         }
         plans

@@ -30,6 +30,7 @@ use tokio::sync::mpsc;
 use self::further::Sight;
 use self::steps::PreviewRun;
 use super::PreviewConfigurator;
+use super::machine::Rest;
 use super::owners::{Origin, Owner};
 use super::{Approximation, ChangeAction, OwnerPreview, machine};
 use crate::deletion::finalizer::finalizer_name;
@@ -308,7 +309,15 @@ impl<'a> Runner<'a> {
                 .await;
         }
         if start.chain == Chain::Phases && configurator.machine.is_some() {
-            return machine::preview(self, owner, start).await;
+            // The status of an upkeep may be what an event of the phase waits for.
+            if Box::pin(machine::preview(self, owner, start)).await? == Rest::InPlace
+                && let Some(owner) = self.with_new_status(owner)
+            {
+                self.journal.begin_run();
+                self.kubernetes.begin_run().await;
+                Box::pin(machine::preview(self, &owner, self.start(&owner)?)).await?;
+            }
+            return Ok(());
         }
         let is_final = start.chain == Chain::Deletion || is_chart(self.loaded);
         let mark = self.journal.begin_run();

@@ -15,6 +15,7 @@ use super::layout::Page;
 use super::object_list;
 use crate::cause::Cause;
 use crate::problems::Problems;
+use crate::queries::conditions::RunState;
 use crate::queries::sets::is_of;
 use crate::reader::Reader;
 use crate::survey::health;
@@ -62,10 +63,14 @@ pub(super) async fn page(reader: &Reader, key: &ObjectRef) -> Result<Page, Error
         configurator.status.clone().unwrap_or_default(),
         counts(configurator),
     );
+    // The status names only some of them.
+    let own = objects.iter().filter_map(|it| it.condition.as_ref());
+    let retrying = own.filter(|it| it.state == RunState::Retrying).count();
+    let retrying = retrying.max(status.retrying.len()) as u64;
     let numbers = [
         ("Objects", counts.objects, Tone::Idle),
         ("Failed", reader.survey.failed(configurator), Tone::Bad),
-        ("Retrying", status.retrying.len() as u64, Tone::Waiting),
+        ("Retrying", retrying, Tone::Waiting),
         ("Delayed", counts.delayed, Tone::Waiting),
         ("Sets not ready", counts.unready, Tone::Waiting),
     ];

@@ -66,6 +66,10 @@ impl Written<'_> {
         assign(&mut status, &changes);
         assign(&mut status, &generation);
         assign(&mut object, &json!({"status": status}));
+        let is_bound = succeeds && text(&object, "/kind") == "PersistentVolumeClaim";
+        if let Some(Value::Object(spec)) = object.get_mut("spec").filter(|_| is_bound) {
+            spec.entry("volumeName").or_insert("planned".into());
+        }
         object
     }
 
@@ -78,7 +82,8 @@ impl Written<'_> {
         let conditions = |name: &str| json!([{"type": name, "status": either("True", "False")}]);
         Some(match (self.group, text(object, "/kind")) {
             ("batch", "Job") if is_new => json!({
-                "active": null,
+                // A Job that does not succeed may still be running.
+                "active": (!succeeds).then_some(1),
                 either("succeeded", "failed"): count("/spec/completions"),
                 "completionTime": at(object, "/metadata/creationTimestamp").filter(|_| succeeds),
                 "conditions": [{"type": either("Complete", "Failed"), "status": "True"}],

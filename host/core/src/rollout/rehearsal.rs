@@ -110,17 +110,20 @@ pub struct Sequel {
     pub read: BTreeSet<Place>,
     /// The objects that it has changed.
     pub changed: BTreeSet<Place>,
+    /// The [outline](Plan::outline) of a run much later, such as a resync, if the upgrade leaves any trace.
+    pub later: BTreeSet<String>,
 }
 
 impl Sequel {
     /// Returns whether a run waits for something, unlike one that only recurs as it does on the `stable` revision. `has_effects` is true if
     /// the upgrade changes something, to which an outside server may react.
     fn waits(&self, stable: &Self, has_effects: bool) -> bool {
-        self.requeue.is_some_and(|delay| {
-            // Periods may have some jitter.
-            stable.requeue.is_none_or(|period| delay < period / 2)
-                || has_effects && self.asks_outside && delay <= HORIZON
-        })
+        !self.later.is_subset(&stable.later)
+            || self.requeue.is_some_and(|delay| {
+                // Periods may have some jitter.
+                stable.requeue.is_none_or(|period| delay < period / 2)
+                    || has_effects && self.asks_outside && delay <= HORIZON
+            })
     }
 }
 
@@ -135,6 +138,27 @@ pub struct Plan {
     pub waits: bool,
     /// What may follow.
     pub sequel: Sequel,
+}
+
+impl Plan {
+    /// Returns what the plan writes and whether it is complete, without any value.
+    #[must_use]
+    pub fn outline(&self) -> BTreeSet<String> {
+        let writes = self.writes.iter().flat_map(
+            |Write {
+                 verb,
+                 object,
+                 fields,
+                 ..
+             }| {
+                let paths = fields.keys().map(String::as_str).chain([""]);
+                paths.map(move |path| format!("{verb:?} {object} {path}"))
+            },
+        );
+        writes
+            .chain((self.end == End::Incomplete).then(String::new))
+            .collect()
+    }
 }
 
 /// An effect on one kind of object.

@@ -11,7 +11,7 @@ use configurator_core::effect::only_reads;
 use configurator_core::handler::{HandlerInput, HandlerOutput, WatchEvent};
 use configurator_core::request::Operation;
 use configurator_core::rollout::outlook::{Foresight, Outlook};
-use configurator_core::rollout::rehearsal::{HORIZON, Sequel};
+use configurator_core::rollout::rehearsal::{End, HORIZON, Plan, Sequel};
 use serde_json::Value;
 
 use super::{Owner, Runner, StopReason};
@@ -20,6 +20,8 @@ use crate::telemetry::redaction::results_in;
 
 /// The most runs in a row, and the most rounds of assumptions.
 const MAX_RUNS: usize = 6;
+/// The time after which no handler still waits for anything.
+const MUCH_LATER: Duration = Duration::from_hours(30 * 24);
 /// The resources whose objects come and go with the Pods of a workload or a Job. No plan can show them.
 const DERIVED: [&str; 4] = ["pods", "replicasets", "endpoints", "endpointslices"];
 
@@ -34,6 +36,10 @@ pub(super) struct Sight {
     /// The delay after which it asks for another run.
     pub(super) requeue: Option<Duration>,
     asks_outside: bool,
+    /// The owner as the further runs leave it.
+    owner: Option<Owner>,
+    /// True if the first run has changed anything, even a status.
+    has_left_traces: bool,
     /// True if a handler has read one of the [`DERIVED`] resources.
     reads_derived: bool,
     /// True after the first run.
@@ -75,12 +81,16 @@ impl Runner<'_> {
         if self.journal.has_unsent() {
             return Ok(());
         }
-        self.sight.lock().is_further = true;
         let mut owner = Owner {
             event: WatchEvent::Resync,
             ..owner.clone()
         };
         let has_written = self.journal.has_written_since(mark);
+        {
+            let mut sight = self.sight.lock();
+            sight.has_left_traces = has_written || sight.status.is_some();
+            sight.is_further = true;
+        }
         let mut end = self.settle(&mut owner, has_written).await.end;
         let (mut assumed, mut depends) = (Vec::<OpenEnd>::new(), false);
         for _ in 0..MAX_RUNS {
@@ -103,11 +113,13 @@ impl Runner<'_> {
             assumed.extend(open);
         }
         let requeue = self.sight.lock().requeue;
+        self.sight.lock().owner = Some(owner.clone());
         if !depends && !assumed.is_empty() {
             let mark = self.journal.begin_run();
             self.assume(&assumed, Outlook::Fails).await;
             depends = self.settle(&mut owner, true).await.has_written;
             self.journal.truncate(mark);
+            self.assume(&assumed, Outlook::Succeeds).await;
             self.sight.lock().requeue = requeue;
         }
         let open = self.kubernetes.open_ends().await;
@@ -132,6 +144,37 @@ impl Runner<'_> {
         end
     }
 
+    /// Returns whether the plan has left anything for a later run to react to.
+    pub(in crate::planner) fn has_left_traces(&self) -> bool {
+        self.sight.lock().has_left_traces
+    }
+
+    /// Continues a [rehearsed](Self::rehearse) plan with the runs that start much later, as at a resync.
+    pub(in crate::planner) async fn rehearse_later(&self) -> Plan {
+        let owner = self.sight.lock().owner.take();
+        if let Some(mut owner) = owner
+            && let Ok(start) = self.start(&owner)
+        {
+            *self.now.lock() = self.started_at.after(MUCH_LATER);
+            let mark = self.journal.begin_run();
+            self.kubernetes.begin_run().await;
+            if Box::pin(self.run_chain(start, &owner)).await.is_ok() {
+                self.settle(&mut owner, self.journal.has_written_since(mark))
+                    .await;
+            }
+        }
+        self.journal.take_plan(End::Complete, Sequel::default())
+    }
+
+    /// Returns an owner with the status that the latest run has given it, if that differs. The next run is then a further one.
+    pub(in crate::planner) fn with_new_status(&self, owner: &Owner) -> Option<Owner> {
+        let mut sight = self.sight.lock();
+        let mut owner = owner.clone();
+        json_patch::merge(&mut owner.object, &sight.status.take()?);
+        sight.is_further = true;
+        Some(owner)
+    }
+
     /// Returns what may make the handlers go on after this plan.
     pub(super) async fn sequel(&self) -> Sequel {
         let (read, changed) = self.kubernetes.places().await;
@@ -141,6 +184,7 @@ impl Runner<'_> {
             asks_outside: sight.asks_outside,
             read,
             changed,
+            later: BTreeSet::new(),
         }
     }
 

@@ -5,6 +5,8 @@
 //! that belongs to a desired set.
 
 use configurator_core::machine::action::{Entry, Role};
+use configurator_core::machine::event::Event;
+use configurator_core::machine::phase::{PhaseKind, When};
 use configurator_core::plan::Failure;
 use configurator_core::run::{Finish, Run, RunEnd, RunOutcome, RunStart};
 use futures::FutureExt as _;
@@ -86,7 +88,32 @@ impl MachineRun {
         if let Some((reason, after)) = pause.and_then(ParkReason::of) {
             self.park(run, reason, after);
         }
-        failure.map_or(Ok(()), |failure| Err(self.end_by_upkeep_failure(failure)))
+        if let Some(failure) = failure {
+            return Err(self.end_by_upkeep_failure(failure));
+        }
+        // No watch reports the host's own write as a change.
+        if self.has_due_event() {
+            self.is_fresh = false;
+            self.events.push_back(Event::Observed {
+                is_changed: false,
+                is_canceled: self.memory.state.has_seen_cancellation,
+            });
+        }
+        Ok(())
+    }
+
+    /// Returns whether the latest status makes the expression of one of the phase's events true.
+    fn has_due_event(&self) -> bool {
+        let phase = self.machine.phase(&self.memory.state.phase);
+        let Some(PhaseKind::Stable(checks)) = phase.map(|phase| &phase.kind) else {
+            return false;
+        };
+        let mut conditions = checks.iter().filter_map(|check| match &check.when {
+            When::Expression(text) => self.machine_context.conditions.get(text)?.as_ref().ok(),
+            When::Handler(_) => None,
+        });
+        (self.memory.status)
+            .has_applied(|object| conditions.any(|it| it.evaluate(object) == Ok(true)))
     }
 
     /// Returns how the turn ends after this upkeep failure.

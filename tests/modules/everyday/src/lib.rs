@@ -12,7 +12,7 @@ use crate::account::{
 use crate::app::{app, farewell};
 use crate::database::{database, drop_record};
 use crate::site::Site;
-use crate::upgrade::upgrade;
+use crate::upgrade::{install, notice, upgrade};
 
 mod account;
 mod app;
@@ -39,6 +39,8 @@ configurator_sdk::module! {
         reconciler!(look),
         reconciler!(make),
         reconciler!(upgrade),
+        reconciler!(install),
+        reconciler!(notice),
         Handler::new("read", read).accepts(Accepts::Either),
         Handler::new("write", write).accepts(Accepts::Either),
         Handler::new("clean", clean).accepts(Accepts::Either),

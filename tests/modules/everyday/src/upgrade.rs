@@ -71,8 +71,8 @@ pub fn upgrade(owner: Value, cluster: &Cluster) -> Result<Output, HandlerError> 
             data = json!({});
             stamp = text(other.as_ref(), "/data/setting").unwrap_or_default();
         }
-        // The last two run every five seconds, whether or not they wait for something.
-        "drains" | "ticks" | "polls" => {
+        // `ticks` and `polls` run every five seconds, whether or not they wait for something. `idles` leaves its next run to others.
+        "drains" | "ticks" | "polls" | "idles" => {
             let stored = cluster.member("page")?;
             let now = &cluster.input().context.now;
             let minute = now.get(..16).unwrap_or_default().to_owned();
@@ -87,7 +87,7 @@ pub fn upgrade(owner: Value, cluster: &Cluster) -> Result<Output, HandlerError> 
             let web = cluster.member("web")?;
             let running = text(web.as_ref(), "/spec/template/spec/containers/0/image");
             image = running.filter(|_| !is_done).unwrap_or(image);
-            if image != revision.image || habit != "drains" {
+            if habit != "idles" && (image != revision.image || habit != "drains") {
                 output = output.again_after(Duration::from_secs(5));
             }
         }
@@ -116,4 +116,15 @@ pub fn upgrade(owner: Value, cluster: &Cluster) -> Result<Output, HandlerError> 
     let page =
         json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": page}, "data": data});
     Ok(output.desired(set.entry(DesiredEntry::new("page", page))))
+}
+
+/// The step of a machine that installs the revision.
+pub fn install(owner: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
+    let image = cluster.input().parameters::<Revision>()?.image;
+    Ok(upgrade(owner, cluster)?.status(json!({"have": image, "want": image})))
+}
+
+/// The upkeep of that machine, which only says that an upgrade is due.
+pub fn notice(_: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
+    Ok(Output::new().status(json!({"want": cluster.input().parameters::<Revision>()?.image})))
 }

@@ -138,9 +138,13 @@ impl DryRunKubernetes {
         };
         if let Some(PlannedObject::Created(object) | PlannedObject::Updated(object)) =
             planned.get_mut(&end.key)
-            && let Some((fields, status)) = object.as_object_mut().zip(assumed.get("status"))
+            && let Some(fields) = object.as_object_mut()
         {
-            fields.insert("status".to_owned(), status.clone());
+            // Kubernetes binds a claim in its spec.
+            let is_claim = text(assumed, "/kind") == "PersistentVolumeClaim";
+            for name in ["status"].into_iter().chain(is_claim.then_some("spec")) {
+                fields.extend(assumed.get(name).map(|it| (name.to_owned(), it.clone())));
+            }
         }
     }
 

@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use super::site::{EVERYDAY, Site};
 use crate::everyday::DEPLOYMENT;
 use crate::everyday::promises::dice::Dice;
-use crate::everyday::promises::replay;
+use crate::everyday::promises::{SITE, definition, replay};
 use crate::everyday::stage::object;
 use crate::sets::scene::CONFIG_MAP;
 
@@ -241,6 +241,7 @@ async fn the_summary_shows_what_later_runs_do() -> Result<()> {
         ("drains", image, format!("{restart}; 1 updates a ConfigMap (/data/next, …)")),
         ("ticks", image, format!("{restart}; 1 updates a ConfigMap (/data/next, …)")),
         ("polls", image, "1 updates a ConfigMap (/data/next, …); 1 unknown".to_owned()),
+        ("idles", image, "1 updates a ConfigMap (/data/next, …); 1 unknown".to_owned()),
         ("sleeps", setting, "1 updates a ConfigMap (/data/setting); 1 unknown".to_owned()),
         ("lists", setting, "1 deletes a Job; 1 updates a ConfigMap (/data/setting); 1 creates a Job; 1 unknown".to_owned()),
         ("versions", setting, "1 restarts a Deployment (/spec/template/metadata/annotations/stamp); 1 updates a ConfigMap (/data/setting)".to_owned()),
@@ -275,6 +276,49 @@ async fn an_object_that_reads_what_the_upgrade_of_another_one_changes_is_unknown
     let summary = "0 unchanged; 1 updates a ConfigMap (/data/setting); 1 unknown";
     ensure!(message.contains(summary), "{message}");
     Ok(())
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_phase_that_an_upkeep_starts_is_rehearsed_and_tested_in_its_step() -> Result<()> {
+    let spec = |revision: Revision| {
+        let mut spec = revision.spec();
+        let event = json!({"when": "object.status.want != object.status.have", "to": "Installing"});
+        spec["chain"] = Value::Null;
+        spec["watch"] = json!({"apiVersion": SITE.0, "kind": SITE.1, "labelSelector": null});
+        spec["machine"] = json!({"phases": [
+            {"name": "Installing", "handler": "install", "onDone": "Running", "onError": "Broken"},
+            {"name": "Running", "stable": true, "upkeep": "notice", "events": [event]},
+            {"name": "Broken", "stable": true},
+        ]});
+        spec
+    };
+    let site = Site::start_with(0, 1, &spec(FIRST)).await?;
+    apply(&site.client(), &definition()).await?;
+    for number in 0..OWNERS {
+        let fields = json!({"metadata": {"namespace": "shop"}, "spec": {}});
+        apply(&site.client(), &object(SITE, &format!("a{number}"), fields)).await?;
+    }
+    site.pass(90).await?;
+    let broken = Revision {
+        image: 1,
+        is_broken: true,
+        ..FIRST
+    };
+    site.declare(&spec(broken)).await?;
+    let status = site.until("/rollout/stage", "Held").await?;
+    ensure!(
+        text(&status, "/rollout/message").contains("6 restart a Deployment"),
+        "{status}"
+    );
+    control::approve(&site.client(), &site.configurator().await?, None).await?;
+    site.pass(120).await?;
+    let (all, status) = (deployments(&site).await?, site.status().await?);
+    let upgraded = all.values().filter(|(image, ..)| *image == 1).count();
+    ensure!(
+        upgraded == 1 && status["rollout"]["step"] == 1,
+        "{all:?} {status}"
+    );
+    site.stop().await
 }
 
 #[tokio::test(start_paused = true)]
