@@ -325,6 +325,7 @@ fn only_the_listed_files_branch_on_the_kind_of_a_fault() {
             host/core/src/fault.rs
             host/core/src/plan.rs
             host/core/src/queue/outcomes.rs
+            host/core/src/rollout/rehearsal.rs
             host/core/src/run/grouped.rs
             host/core/src/run/leaf.rs
             host/core/src/run/outside.rs
