@@ -227,6 +227,9 @@ pub struct RehearsalStatus {
     /// The number of objects that fail on the revision that they run, because the capabilities no longer allow one of its requests.
     #[serde(skip_serializing_if = "is_zero")]
     pub denied: u32,
+    /// The shortest delay that a handler asks for while it waits for nothing, up to a month. Absent if the plans do not tell.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub recurrence_seconds: u32,
     /// The effects, the gravest first. An object can have several.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub effects: Vec<EffectStatus>,
@@ -284,6 +287,9 @@ pub struct CohortStatus {
     /// One of those objects, and what it waits for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub example: Option<String>,
+    /// The number of ready objects whose handlers ask for another run, and may always do so.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub recurring: u32,
     /// The uid of an object that the canary could add.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spare: Option<String>,

@@ -30,7 +30,7 @@ type Results = Vec<(String, ResultEntry)>;
 /// Where the machine of a preview has come to rest.
 #[derive(PartialEq, Eq)]
 pub(super) enum Rest {
-    /// It has only run the upkeep of the phase that it was in, which has events.
+    /// It has only run the upkeep of the phase that it was in.
     InPlace,
     Elsewhere,
 }
@@ -136,8 +136,7 @@ impl MachinePreview<'_> {
                 Vec::new(),
             )
             .await?;
-            let has_events = matches!(&phase.kind, PhaseKind::Stable(all) if !all.is_empty());
-            if has_events && self.state.visit == visit {
+            if self.state.visit == visit && !matches!(phase.kind, PhaseKind::Active { .. }) {
                 return Ok(Rest::InPlace);
             }
         }

@@ -181,7 +181,7 @@ impl Rehearsal {
         {
             for (plan, runner) in plans.iter_mut().zip(&runners) {
                 match tokio::time::timeout(TIMEOUT, Box::pin(runner.rehearse_later())).await {
-                    Ok(later) if later.end != End::Outage => plan.sequel.later = later.outline(),
+                    Ok(later) if later.end != End::Outage => plan.sequel.later = Some(later.into()),
                     _ => plan.end = End::Outage,
                 }
             }
@@ -227,6 +227,9 @@ fn status_of(summary: &Summary, steps: usize) -> RehearsalStatus {
         unchanged: summary.unchanged,
         broken: summary.broken,
         denied: summary.denied,
+        recurrence_seconds: (summary.recurrence)
+            .and_then(|it| it.as_secs().try_into().ok())
+            .unwrap_or(0),
         effects: effects.collect(),
         first: summary.first().take(MAX_UIDS).map(str::to_owned).collect(),
         failing: summary.failing.iter().take(MAX_UIDS).cloned().collect(),

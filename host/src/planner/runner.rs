@@ -250,7 +250,11 @@ impl<'a> Runner<'a> {
 
     /// Plans an owner for a comparison with another revision.
     pub(super) async fn rehearse(&self, owner: &Owner) -> Plan {
-        let end = match Box::pin(self.try_run(owner)).await {
+        self.take_plan(Box::pin(self.try_run(owner)).await).await
+    }
+
+    async fn take_plan(&self, end: Result<(), StopReason>) -> Plan {
+        let end = match end {
             Ok(()) => End::Complete,
             Err(StopReason::Stopped | StopReason::Impossible(_)) => End::Incomplete,
             Err(StopReason::Failed(failure, _)) if is_passing(&failure.fault) => End::Outage,
@@ -308,27 +312,22 @@ impl<'a> Runner<'a> {
                 .assume_written(resource, owner.object.clone(), owner.origin == Origin::New)
                 .await;
         }
-        if start.chain == Chain::Phases && configurator.machine.is_some() {
-            // The status of an upkeep may be what an event of the phase waits for.
-            if Box::pin(machine::preview(self, owner, start)).await? == Rest::InPlace
-                && let Some(owner) = self.with_new_status(owner)
-            {
-                self.journal.begin_run();
-                self.kubernetes.begin_run().await;
-                Box::pin(machine::preview(self, &owner, self.start(&owner)?)).await?;
-            }
-            return Ok(());
-        }
         let is_final = start.chain == Chain::Deletion || is_chart(self.loaded);
         let mark = self.journal.begin_run();
-        self.run_chain(start, owner).await?;
+        self.run_once(start, owner).await?;
         match is_final {
             true => Ok(()),
             false => Box::pin(self.run_further(owner, mark)).await,
         }
     }
 
-    async fn run_chain(&self, start: RunStart, owner: &Owner) -> Result<(), StopReason> {
+    /// Plans one run of a chain, or one turn of a machine.
+    async fn run_once(&self, start: RunStart, owner: &Owner) -> Result<(), StopReason> {
+        if start.chain == Chain::Phases && self.loaded.configurator.machine.is_some() {
+            let rest = Box::pin(machine::preview(self, owner, start)).await?;
+            self.sight.lock().has_moved = rest == Rest::Elsewhere;
+            return Ok(());
+        }
         let (mut run, step) = Run::start(start, self.now());
         self.drive(&mut run, step, owner).await?;
         self.sight.lock().requeue = run.requeue_at().map(|due| due.since(self.now()));

@@ -196,6 +196,7 @@ pub(crate) fn census_of(host: &HostCanaryStatus) -> Census {
         fit: cohort.fit,
         named: cohort.named,
         unready: cohort.unready,
+        recurring: cohort.recurring,
         example: cohort.example,
         spare: cohort.spare.map(|uid| Spare {
             uid,
@@ -227,6 +228,10 @@ pub(crate) fn awaits(
                 counted(unready, "object")
             )),
         },
+        (evidence.follows_requeues(canary.started_at, now)).then(|| {
+            let objects = counted(evidence.census.recurring, "object");
+            format!("for the next runs of {objects}, until ten minutes have passed")
+        }),
         held.filter(|_| !is_last)
             .map(|reason| format!("while {reason}")),
     ];

@@ -275,6 +275,9 @@ impl Stages {
             added: Arc::new(entered.added.iter().cloned().collect()),
             excused: Arc::new(entered.excused.iter().cloned().collect()),
             since: since.and_then(|since| since.parse().ok()),
+            recurrence: (entered.rehearsal.as_ref()).map_or(Duration::ZERO, |it| {
+                Duration::from_secs(it.recurrence_seconds.into())
+            }),
         })
     }
 

@@ -468,6 +468,7 @@ impl Driver {
                 .into_iter()
                 .chain(self.conditions_due_at))
             .min(),
+            goes_on_after: (self.run.requeue_at()).map(|due| due.since(self.context.clock.now())),
             has_phases_left: self.run.has_phases_left(),
             run: self.run,
         }

@@ -167,6 +167,8 @@ struct MachineRun {
     is_being_deleted: bool,
     /// True if the phase's upkeep has started since the last event on the object.
     has_started_upkeep: bool,
+    /// True once the status of an upkeep has fired an event.
+    has_upkeep_fired: bool,
     record_due: Timestamp,
     checkpoint: Checkpoint,
     /// Objects that changed while entries were in progress. An entry may still start to wait for one of these objects.
@@ -202,6 +204,11 @@ pub(crate) async fn take_turn(parts: TurnParts) -> RunReport {
         });
         awaited_objects.collect()
     });
+    let is_at_rest = memory.as_ref().is_some_and(|memory| {
+        let machine = machine_context.store.machine();
+        let phase = machine.phase(&memory.state.phase);
+        phase.is_none_or(|phase| !matches!(phase.kind, PhaseKind::Active { .. }))
+    });
     let end = match end {
         TurnEnd::Ended(end) => {
             reporting::report(&context, &start, memory.as_deref(), permit.as_deref(), end).await
@@ -221,6 +228,7 @@ pub(crate) async fn take_turn(parts: TurnParts) -> RunReport {
         outcome: RunOutcome {
             own_writes: writes.own_writes,
             has_written: writes.has_written,
+            goes_on_after: (!is_at_rest).then_some(Duration::ZERO),
             ..RunOutcome::new(end, PausedWork::Turn(attempts), start.members)
         },
         memory: memory.filter(|memory| memory.has_unstored_state()),
@@ -358,6 +366,7 @@ impl MachineRun {
             handler_view: None,
             is_being_deleted,
             has_started_upkeep: false,
+            has_upkeep_fired: false,
             changed: Vec::new(),
             writes: TurnWrites::default(),
         };

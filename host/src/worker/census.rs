@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use configurator_core::canary::Cohort;
 use configurator_core::queue::CohortObject;
-use configurator_core::rollout::stage::Census;
+use configurator_core::rollout::stage::{Census, Rest};
 
 use super::Worker;
 use crate::rollout::tally::describe;
@@ -27,7 +27,8 @@ impl Worker {
             if object.is_broken {
                 continue;
             }
-            match self.readiness(object) {
+            let rest = Rest::of(object.goes_on_after, cohort.recurrence);
+            match self.readiness(object, rest) {
                 Readiness::Unready(_) if self.was_unready(cohort, object.uid) => continue,
                 Readiness::Unready(reason) => {
                     census.unready += 1;
@@ -35,7 +36,7 @@ impl Worker {
                         .example
                         .get_or_insert_with(|| describe(object.key, &reason));
                 }
-                Readiness::Ready => {}
+                Readiness::Ready => census.recurring += u32::from(rest == Rest::Doubtful),
             }
             census.fit += 1;
         }
@@ -60,13 +61,14 @@ impl Worker {
             && !self.queue.has_earlier_revision(uid)
     }
 
-    fn readiness(&self, object: CohortObject<'_>) -> Readiness {
+    fn readiness(&self, object: CohortObject<'_>, rest: Rest) -> Readiness {
         let (sets, unready) = (self.parts.context.sets.as_ref(), |reason: &str| {
             Readiness::Unready(reason.to_owned())
         });
         match sets.map_or(Readiness::Ready, |sets| sets.readiness(object.uid)) {
             Readiness::Ready if object.is_failing => unready("its last run has failed"),
             Readiness::Ready if object.awaits_run => unready("its run has not finished"),
+            Readiness::Ready if rest == Rest::Pending => unready("its handlers have not finished"),
             of_set => of_set,
         }
     }

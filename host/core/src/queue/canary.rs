@@ -1,6 +1,7 @@
 //! The objects that a [canary](crate::canary) handles.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use super::Queue;
 use super::batches::{Lane, RunUnit};
@@ -35,6 +36,8 @@ pub struct CohortObject<'a> {
     pub is_failing: bool,
     /// True if its first run on the canary is due or in progress.
     pub awaits_run: bool,
+    /// See [`RunOutcome::goes_on_after`](crate::run::RunOutcome::goes_on_after).
+    pub goes_on_after: Option<Duration>,
 }
 
 impl<R> Queue<R> {
@@ -71,6 +74,7 @@ impl<R> Queue<R> {
                 is_inside: live.is_canary,
                 is_broken: live.health.is_broken(),
                 is_failing: live.health.is_failing(),
+                goes_on_after: live.goes_on_after,
                 awaits_run: live.awaits_canary_run
                     && (state.work != Work::Idle || live.pending.is_some()),
             })

@@ -1,6 +1,7 @@
 //! The queue's state for one object.
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
 use super::origins::LatestRun;
 use super::own_writes::AwaitedWrite;
@@ -71,6 +72,8 @@ pub(super) struct LiveObject {
     pub(super) resync: Option<TimerKey>,
     /// The timer for the requeue that the last run requested.
     pub(super) requeue: Option<TimerKey>,
+    /// See [`RunOutcome::goes_on_after`](crate::run::RunOutcome::goes_on_after).
+    pub(super) goes_on_after: Option<Duration>,
     /// See [`RunMember::scheduled_at`](crate::run::RunMember::scheduled_at).
     pub(super) scheduled_at: Option<Timestamp>,
     /// The latest time of the schedule that found the object busy. Its run follows the current one, whose retries keep their keys.

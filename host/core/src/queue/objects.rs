@@ -328,6 +328,7 @@ impl<R> Queue<R> {
                     guard: LoopGuard::default(),
                     resync: None,
                     requeue: None,
+                    goes_on_after: None,
                     scheduled_at: observed.appeared_at,
                     deferred_tick: None,
                     due_tick: None,

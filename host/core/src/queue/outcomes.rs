@@ -35,6 +35,7 @@ impl<R> Queue<R> {
         for member in &outcome.members {
             if let Some(live) = self.live_mut(&member.key) {
                 live.cancellations = 0;
+                live.goes_on_after = outcome.goes_on_after;
             }
         }
         let is_done = outcome.has_done_its_work();

@@ -93,8 +93,10 @@ pub enum End {
     },
 }
 
-/// How far a plan follows requeues in time.
+/// How far a plan or a step follows the requeues of a handler that may never stop asking.
 pub const HORIZON: Duration = Duration::from_mins(10);
+/// The time after which no handler still waits for anything.
+pub const MUCH_LATER: Duration = Duration::from_hours(30 * 24);
 
 /// The group, the resource, the namespace and the name of a Kubernetes object.
 pub type Place = [String; 4];
@@ -106,19 +108,21 @@ pub struct Sequel {
     pub requeue: Option<Duration>,
     /// True if a run has asked an outside server or a container.
     pub asks_outside: bool,
+    /// True if the handlers would go on with the answer to a request that the plan has not sent.
+    pub has_unsent: bool,
     /// The objects that the plan has read, and has not changed.
     pub read: BTreeSet<Place>,
     /// The objects that it has changed.
     pub changed: BTreeSet<Place>,
-    /// The [outline](Plan::outline) of a run much later, such as a resync, if the upgrade leaves any trace.
-    pub later: BTreeSet<String>,
+    /// The plan of a run [much later](MUCH_LATER), such as a resync, if the upgrade leaves any trace.
+    pub later: Option<Box<Plan>>,
 }
 
 impl Sequel {
     /// Returns whether a run waits for something, unlike one that only recurs as it does on the `stable` revision. `has_effects` is true if
     /// the upgrade changes something, to which an outside server may react.
     fn waits(&self, stable: &Self, has_effects: bool) -> bool {
-        !self.later.is_subset(&stable.later)
+        (self.later.as_ref()).is_some_and(|later| later.exceeds(stable.later.as_deref()))
             || self.requeue.is_some_and(|delay| {
                 // Periods may have some jitter.
                 stable.requeue.is_none_or(|period| delay < period / 2)
@@ -141,23 +145,31 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Returns what the plan writes and whether it is complete, without any value.
-    #[must_use]
-    pub fn outline(&self) -> BTreeSet<String> {
-        let writes = self.writes.iter().flat_map(
-            |Write {
-                 verb,
-                 object,
-                 fields,
-                 ..
-             }| {
-                let paths = fields.keys().map(String::as_str).chain([""]);
-                paths.map(move |path| format!("{verb:?} {object} {path}"))
-            },
-        );
-        writes
-            .chain((self.end == End::Incomplete).then(String::new))
-            .collect()
+    /// Returns whether the plan writes a field that the other one does not, or ends worse. Values do not count.
+    fn exceeds(&self, other: Option<&Self>) -> bool {
+        let is_shared = |write: &Write| {
+            let twins = || other.iter().flat_map(|it| twins(it, write, write.verb));
+            twins().next().is_some()
+                && (write.fields.keys()).all(|path| twins().any(|it| it.fields.contains_key(path)))
+        };
+        let ends_alike =
+            |other: &Self| other.end != End::Complete && other.end.failure() == self.end.failure();
+        !self.writes.iter().all(is_shared)
+            || self.end != End::Complete && !other.is_some_and(ends_alike)
+    }
+
+    /// Returns the shortest delay that the handlers ask for while they wait for nothing, here or on the `stable` revision. It is zero if
+    /// the plans do not tell.
+    fn recurrence(&self, stable: &Self) -> Duration {
+        let at_rest = self.sequel.later.as_deref().unwrap_or(self);
+        let is_unknown = matches!(stable.end, End::Incomplete | End::Outage)
+            || self.end == End::Outage
+            || at_rest.sequel.has_unsent;
+        let delays = [stable, at_rest].map(|it| it.sequel.requeue.unwrap_or(MUCH_LATER));
+        match is_unknown {
+            true => Duration::ZERO,
+            false => delays.into_iter().fold(MUCH_LATER, Duration::min),
+        }
     }
 }
 
@@ -185,6 +197,8 @@ pub struct Finding {
     is_unready: bool,
     /// True if that revision lacks a permission.
     is_denied: bool,
+    /// See [`Summary::recurrence`].
+    recurrence: Duration,
     /// See [`Sequel::read`].
     read: BTreeSet<Place>,
     /// What the new revision changes, if it has an effect.
@@ -199,6 +213,7 @@ impl Finding {
         let mut finding = Self {
             is_unready: stable.waits || matches!(stable.end, End::Failed { .. }),
             is_denied: matches!(stable.end, End::Failed { kind, .. } if kind == denial),
+            recurrence: new.recurrence(stable),
             ..Self::default()
         };
         let has_fewer = |write: &Write| {
@@ -391,6 +406,8 @@ pub struct Summary {
     pub denied: u32,
     /// The uids of the objects that only the new revision fails for.
     pub failing: BTreeSet<String>,
+    /// The shortest delay that a handler asks for while it waits for nothing.
+    pub recurrence: Option<Duration>,
     groups: BTreeMap<Topic, Group>,
     /// The uid of each object that the new revision takes from the stable one, after its fitness for a step.
     changed: BTreeSet<(bool, Option<Effect>, Rank, String)>,
@@ -402,6 +419,11 @@ impl Summary {
     /// Counts the object with this name and uid.
     pub fn add(&mut self, (name, uid): (&str, &str), running: Running, finding: Finding) {
         self.objects += 1;
+        self.recurrence = self
+            .recurrence
+            .into_iter()
+            .chain([finding.recurrence])
+            .min();
         self.broken += u32::from(finding.is_broken);
         self.denied += u32::from(finding.is_denied);
         self.unchanged += u32::from(finding.effects.is_empty() && !finding.is_broken);

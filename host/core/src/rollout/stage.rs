@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::rehearsal::HORIZON;
 use crate::canary::{CanaryDecision, CanaryPolicy, CanaryProgress};
 use crate::time::Timestamp;
 
@@ -37,6 +38,30 @@ pub struct Spare {
     pub is_fit: bool,
 }
 
+/// Whether the upgrade of an object that is ready for now may still go on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Rest {
+    /// It is complete.
+    Reached,
+    /// Its handler asks for another run, and may always do so.
+    Doubtful,
+    /// Its handler waits for something.
+    Pending,
+}
+
+impl Rest {
+    /// Judges an object whose work goes on after a delay. See [`Cohort::recurrence`](crate::canary::Cohort::recurrence).
+    #[must_use]
+    pub fn of(goes_on_after: Option<Duration>, recurrence: Duration) -> Self {
+        match goes_on_after {
+            // Periods may have some jitter.
+            Some(delay) if delay < recurrence / 2 => Self::Pending,
+            Some(delay) if delay <= HORIZON => Self::Doubtful,
+            _ => Self::Reached,
+        }
+    }
+}
+
 /// The objects of a canary on one host, or on all.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Census {
@@ -48,6 +73,8 @@ pub struct Census {
     pub unready: u32,
     /// One of those, and what it waits for.
     pub example: Option<String>,
+    /// The objects whose rest is [doubtful](Rest::Doubtful).
+    pub recurring: u32,
     /// The best object to add. A host names one only while none of its own is fit.
     pub spare: Option<Spare>,
 }
@@ -60,6 +87,7 @@ impl Census {
             fit: self.fit.saturating_add(other.fit),
             named: self.named.saturating_add(other.named),
             unready: self.unready.saturating_add(other.unready),
+            recurring: self.recurring.saturating_add(other.recurring),
             example: self.example.or(other.example),
             spare: (self.spare.into_iter().chain(other.spare)).min_by_key(|spare| !spare.is_fit),
         }
@@ -129,15 +157,22 @@ impl Evidence<'_> {
         self.census.unready == 0 && self.progress.objects.is_some_and(|it| it.awaited == 0)
     }
 
+    /// Returns whether a step that started at `started_at` still waits for the next runs of objects that may never rest.
+    #[must_use]
+    pub fn follows_requeues(&self, started_at: Timestamp, now: Timestamp) -> bool {
+        self.goal != Goal::Runs && self.census.recurring > 0 && now < started_at.after(HORIZON)
+    }
+
     /// Decides about a canary or a step that started at `started_at`.
     #[must_use]
     pub fn verdict(&self, policy: &CanaryPolicy, started_at: Timestamp, now: Timestamp) -> Verdict {
         let by_runs = policy.decide(self.progress, started_at, now);
         let is_over = now >= started_at.after(policy.duration);
+        let goes_on = self.follows_requeues(started_at, now);
         if let Goal::Completion(minimum) = self.goal {
             let is_settled = self.progress.objects.is_some() && now >= started_at.after(minimum);
             return match self.census.unready {
-                0 if is_settled => Verdict::Pass,
+                0 if is_settled && !goes_on => Verdict::Pass,
                 1.. if is_over || by_runs == CanaryDecision::RollBack => Verdict::Halt,
                 _ => Verdict::Wait,
             };
@@ -153,6 +188,7 @@ impl Evidence<'_> {
         let is_hopeless = self.is_chosen && self.progress.objects.is_some() && self.lacks_success();
         match (is_over, is_unready || is_hopeless && self.census.fit == 0) {
             (true, true) => Verdict::Halt,
+            (true, false) if goes_on => Verdict::Wait,
             (true, false) if has_runs && !self.is_held && !self.lacks_success() => Verdict::Pass,
             _ => Verdict::Wait,
         }

@@ -176,6 +176,8 @@ pub struct RunOutcome<R> {
     pub holds_readiness: bool,
     /// The time at which a pipeline wants the objects to run again.
     pub requeue_at: Option<Timestamp>,
+    /// The delay that a handler has asked for before its next run. It is zero for a machine in an active phase.
+    pub goes_on_after: Option<Duration>,
     /// True if the run has not reached the last phase of its chain.
     pub has_phases_left: bool,
 }
@@ -193,6 +195,7 @@ impl<R> RunOutcome<R> {
             has_written: false,
             holds_readiness: false,
             requeue_at: None,
+            goes_on_after: None,
             has_phases_left: false,
         }
     }
@@ -214,6 +217,7 @@ impl<R> RunOutcome<R> {
             has_written: self.has_written,
             holds_readiness: self.holds_readiness,
             requeue_at: self.requeue_at,
+            goes_on_after: self.goes_on_after,
             has_phases_left: self.has_phases_left,
         }
     }

@@ -195,9 +195,7 @@ impl DryRunKubernetes {
                 predict(call, Some(object), Approximation::EarlierWrite)
             }
             // The server would refuse a precondition with that version.
-            (Some(PlannedObject::Updated(object)), _)
-                if foresight::has_planned_version(&object) =>
-            {
+            (Some(PlannedObject::Updated(object)), _) if foresight::has_planned_version(call) => {
                 predict(call, Some(object), Approximation::EarlierWrite)
             }
             (Some(PlannedObject::Updated(object)), _) => {

@@ -11,7 +11,7 @@ use configurator_core::effect::only_reads;
 use configurator_core::handler::{HandlerInput, HandlerOutput, WatchEvent};
 use configurator_core::request::Operation;
 use configurator_core::rollout::outlook::{Foresight, Outlook};
-use configurator_core::rollout::rehearsal::{End, HORIZON, Plan, Sequel};
+use configurator_core::rollout::rehearsal::{HORIZON, MUCH_LATER, Plan, Sequel};
 use serde_json::Value;
 
 use super::{Owner, Runner, StopReason};
@@ -20,8 +20,6 @@ use crate::telemetry::redaction::results_in;
 
 /// The most runs in a row, and the most rounds of assumptions.
 const MAX_RUNS: usize = 6;
-/// The time after which no handler still waits for anything.
-const MUCH_LATER: Duration = Duration::from_hours(30 * 24);
 /// The resources whose objects come and go with the Pods of a workload or a Job. No plan can show them.
 const DERIVED: [&str; 4] = ["pods", "replicasets", "endpoints", "endpointslices"];
 
@@ -42,6 +40,8 @@ pub(super) struct Sight {
     has_left_traces: bool,
     /// True if a handler has read one of the [`DERIVED`] resources.
     reads_derived: bool,
+    /// True if a machine has done more than its upkeep. The next turn would start from its stored state, so there is none.
+    pub(super) has_moved: bool,
     /// True after the first run.
     pub(super) is_further: bool,
 }
@@ -78,7 +78,7 @@ struct Settled {
 impl Runner<'_> {
     /// Continues a plan whose first run has succeeded. `mark` is the start of that run.
     pub(super) async fn run_further(&self, owner: &Owner, mark: Mark) -> Result<(), StopReason> {
-        if self.journal.has_unsent() {
+        if self.is_at_end() {
             return Ok(());
         }
         let mut owner = Owner {
@@ -100,7 +100,7 @@ impl Runner<'_> {
                     && it.name != name_of(&owner.object)
                     && assumed.iter().all(|known| known.name != it.name)
             });
-            if open.is_empty() || self.journal.has_unsent() {
+            if open.is_empty() || self.is_at_end() {
                 break;
             }
             self.assume(&open, Outlook::Succeeds).await;
@@ -112,15 +112,19 @@ impl Runner<'_> {
             end = Ok(());
             assumed.extend(open);
         }
-        let requeue = self.sight.lock().requeue;
-        self.sight.lock().owner = Some(owner.clone());
+        let (requeue, has_moved) = {
+            let mut sight = self.sight.lock();
+            sight.owner = Some(owner.clone());
+            (sight.requeue, sight.has_moved)
+        };
         if !depends && !assumed.is_empty() {
             let mark = self.journal.begin_run();
             self.assume(&assumed, Outlook::Fails).await;
             depends = self.settle(&mut owner, true).await.has_written;
             self.journal.truncate(mark);
             self.assume(&assumed, Outlook::Succeeds).await;
-            self.sight.lock().requeue = requeue;
+            let mut sight = self.sight.lock();
+            (sight.requeue, sight.has_moved) = (requeue, has_moved);
         }
         let open = self.kubernetes.open_ends().await;
         if let Some([kind, namespace, name]) =
@@ -151,28 +155,32 @@ impl Runner<'_> {
 
     /// Continues a [rehearsed](Self::rehearse) plan with the runs that start much later, as at a resync.
     pub(in crate::planner) async fn rehearse_later(&self) -> Plan {
-        let owner = self.sight.lock().owner.take();
-        if let Some(mut owner) = owner
-            && let Ok(start) = self.start(&owner)
-        {
+        let (owner, mut end) = (self.sight.lock().owner.take(), Ok(()));
+        if let Some(mut owner) = owner.filter(|_| !self.is_at_end()) {
             *self.now.lock() = self.started_at.after(MUCH_LATER);
-            let mark = self.journal.begin_run();
-            self.kubernetes.begin_run().await;
-            if Box::pin(self.run_chain(start, &owner)).await.is_ok() {
-                self.settle(&mut owner, self.journal.has_written_since(mark))
-                    .await;
-            }
+            let first = self.run_again(&owner).await;
+            end = match first.end {
+                Ok(()) => self.settle(&mut owner, first.has_written).await.end,
+                failed => failed,
+            };
         }
-        self.journal.take_plan(End::Complete, Sequel::default())
+        self.take_plan(end).await
     }
 
-    /// Returns an owner with the status that the latest run has given it, if that differs. The next run is then a further one.
-    pub(in crate::planner) fn with_new_status(&self, owner: &Owner) -> Option<Owner> {
-        let mut sight = self.sight.lock();
-        let mut owner = owner.clone();
-        json_patch::merge(&mut owner.object, &sight.status.take()?);
-        sight.is_further = true;
-        Some(owner)
+    /// Returns whether no further run can be planned.
+    fn is_at_end(&self) -> bool {
+        self.journal.has_unsent() || self.sight.lock().has_moved
+    }
+
+    async fn run_again(&self, owner: &Owner) -> Settled {
+        let mark = self.journal.begin_run();
+        self.kubernetes.begin_run().await;
+        let end = match self.start(owner) {
+            Ok(start) => Box::pin(self.run_once(start, owner)).await,
+            Err(reason) => Err(reason),
+        };
+        let has_written = self.journal.has_written_since(mark);
+        Settled { has_written, end }
     }
 
     /// Returns what may make the handlers go on after this plan.
@@ -182,9 +190,10 @@ impl Runner<'_> {
         Sequel {
             requeue: sight.requeue,
             asks_outside: sight.asks_outside,
+            has_unsent: self.journal.has_unsent(),
             read,
             changed,
-            later: BTreeSet::new(),
+            later: None,
         }
     }
 
@@ -216,20 +225,15 @@ impl Runner<'_> {
                 owner.object != before || has_changed && (has_results || requeue.is_some());
             let horizon = self.started_at.after(HORIZON);
             let due = (requeue.map(|delay| self.now().after(delay))).filter(|due| *due <= horizon);
-            if !may_differ && due.is_none() || end.is_err() || self.journal.has_unsent() {
+            if !may_differ && due.is_none() || end.is_err() || self.is_at_end() {
                 return Settled { has_written, end };
             }
             if let Some(due) = due {
                 // A handler that polls may wait for the time, so one run stands for all that are left.
                 *self.now.lock() = if may_differ && left > 2 { due } else { horizon };
             }
-            let mark = self.journal.begin_run();
-            self.kubernetes.begin_run().await;
-            end = match self.start(owner) {
-                Ok(start) => Box::pin(self.run_chain(start, owner)).await,
-                Err(reason) => Err(reason),
-            };
-            has_changed = self.journal.has_written_since(mark);
+            let next = self.run_again(owner).await;
+            (has_changed, end) = (next.has_written, next.end);
             has_written |= has_changed;
         }
         // A status that never settles, such as a count of the runs, has no effect.

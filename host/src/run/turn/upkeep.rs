@@ -91,8 +91,9 @@ impl MachineRun {
         if let Some(failure) = failure {
             return Err(self.end_by_upkeep_failure(failure));
         }
-        // No watch reports the host's own write as a change.
-        if self.has_due_event() {
+        // No watch reports the host's own write as a change. An upkeep may ask for the same phase after each visit, so once is enough.
+        if !self.has_upkeep_fired && self.has_due_event() {
+            self.has_upkeep_fired = true;
             self.is_fresh = false;
             self.events.push_back(Event::Observed {
                 is_changed: false,

@@ -12,7 +12,7 @@ use crate::account::{
 use crate::app::{app, farewell};
 use crate::database::{database, drop_record};
 use crate::site::Site;
-use crate::upgrade::{install, notice, upgrade};
+use crate::upgrade::{doubt, install, notice, upgrade};
 
 mod account;
 mod app;
@@ -41,6 +41,7 @@ configurator_sdk::module! {
         reconciler!(upgrade),
         reconciler!(install),
         reconciler!(notice),
+        reconciler!(doubt),
         Handler::new("read", read).accepts(Accepts::Either),
         Handler::new("write", write).accepts(Accepts::Either),
         Handler::new("clean", clean).accepts(Accepts::Either),

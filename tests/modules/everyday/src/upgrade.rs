@@ -19,10 +19,14 @@ fn text(object: Option<&Value>, pointer: &str) -> Option<String> {
 }
 
 fn job(name: &str, image: &str) -> DesiredEntry {
+    labeled_job(name, image, "")
+}
+
+fn labeled_job(name: &str, image: &str, next: &str) -> DesiredEntry {
     let pod = json!({"restartPolicy": "Never", "containers": [{"name": "main", "image": image}]});
     let spec = json!({"template": {"spec": pod}});
-    let job =
-        json!({"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": name}, "spec": spec});
+    let metadata = json!({"name": name, "labels": {"next": next}});
+    let job = json!({"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": spec});
     DesiredEntry::new("migrate", job)
 }
 
@@ -31,7 +35,7 @@ pub fn upgrade(owner: Value, cluster: &Cluster) -> Result<Output, HandlerError> 
     let (namespace, name) = (field("/metadata/namespace"), field("/metadata/name"));
     let (revision, habit) = (
         cluster.input().parameters::<Revision>()?,
-        field("/data/habit"),
+        field("/data/habit") + &field("/spec/habit"),
     );
     let (mut set, mut output, page) = (DesiredSet::new(), Output::new(), format!("{name}-page"));
     let (mut image, mut stamp) = (revision.image.clone(), String::new());
@@ -62,6 +66,14 @@ pub fn upgrade(owner: Value, cluster: &Cluster) -> Result<Output, HandlerError> 
             let migration = job(&format!("{name}-migrate"), &image);
             set.push(migration.on_immutable(OnImmutable::Recreate));
         }
+        "renews" => {
+            let stored = cluster.member("migrate")?;
+            let next = text(stored.as_ref(), "/metadata/labels/next");
+            let label = image.replace(':', "-");
+            let name = format!("{name}-migrate");
+            let migration = labeled_job(&name, next.as_ref().unwrap_or(&label), &label);
+            set.push(migration.on_immutable(OnImmutable::Recreate));
+        }
         "versions" => {
             let stored = cluster.member("page")?;
             stamp = text(stored.as_ref(), "/metadata/resourceVersion").unwrap_or_default();
@@ -72,10 +84,14 @@ pub fn upgrade(owner: Value, cluster: &Cluster) -> Result<Output, HandlerError> 
             stamp = text(other.as_ref(), "/data/setting").unwrap_or_default();
         }
         // `ticks` and `polls` run every five seconds, whether or not they wait for something. `idles` leaves its next run to others.
-        "drains" | "ticks" | "polls" | "idles" => {
+        // `lingers` waits for twenty minutes, and otherwise runs every five.
+        "drains" | "ticks" | "polls" | "idles" | "lingers" => {
             let stored = cluster.member("page")?;
             let now = &cluster.input().context.now;
-            let minute = now.get(..16).unwrap_or_default().to_owned();
+            let minute = match habit == "lingers" {
+                true => (now.as_str() >= "2026-01-01T00:20").to_string(),
+                false => now.get(..16).unwrap_or_default().to_owned(),
+            };
             let is_known = text(stored.as_ref(), "/data/next").as_ref() == Some(&image);
             let since = text(stored.as_ref(), "/data/since").filter(|_| is_known);
             let since = since.unwrap_or(minute.clone());
@@ -87,9 +103,12 @@ pub fn upgrade(owner: Value, cluster: &Cluster) -> Result<Output, HandlerError> 
             let web = cluster.member("web")?;
             let running = text(web.as_ref(), "/spec/template/spec/containers/0/image");
             image = running.filter(|_| !is_done).unwrap_or(image);
-            if habit != "idles" && (image != revision.image || habit != "drains") {
-                output = output.again_after(Duration::from_secs(5));
-            }
+            output = match (&*habit, image == revision.image) {
+                ("idles", _) | ("drains", true) => output,
+                ("lingers", true) => output.again_after(Duration::from_mins(5)),
+                ("lingers", false) => output.again_after(Duration::from_mins(1)),
+                _ => output.again_after(Duration::from_secs(5)),
+            };
         }
         "lists" => {
             set.push(job(&format!("{name}-{}", revision.setting), "migrate"));
@@ -97,6 +116,11 @@ pub fn upgrade(owner: Value, cluster: &Cluster) -> Result<Output, HandlerError> 
             stamp = text(pod.as_ref(), "/status/phase").unwrap_or_default();
         }
         "sleeps" if revision.setting != "0" => output = output.again_after(Duration::from_hours(1)),
+        "expires"
+            if revision.setting != "0" && cluster.input().context.now.as_str() > "2026-01-02" =>
+        {
+            return Err(HandlerError::fatal("the license has expired"));
+        }
         "asks" => drop(cluster.fetch("https://api.example/version")?),
         "copies" => drop(cluster.member::<Value>("web")?),
         _ => {}
@@ -121,10 +145,21 @@ pub fn upgrade(owner: Value, cluster: &Cluster) -> Result<Output, HandlerError> 
 /// The step of a machine that installs the revision.
 pub fn install(owner: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
     let image = cluster.input().parameters::<Revision>()?.image;
-    Ok(upgrade(owner, cluster)?.status(json!({"have": image, "want": image})))
+    let visits = owner.pointer("/status/visits").and_then(Value::as_u64);
+    let status = json!({"have": image, "want": image, "visits": visits.unwrap_or(0) + 1});
+    Ok(upgrade(owner, cluster)?.status(status))
 }
 
 /// The upkeep of that machine, which only says that an upgrade is due.
 pub fn notice(_: Value, cluster: &Cluster) -> Result<Output, HandlerError> {
     Ok(Output::new().status(json!({"want": cluster.input().parameters::<Revision>()?.image})))
+}
+
+/// An upkeep that is never content. It gives up after ten visits, so that a test ends.
+pub fn doubt(owner: Value, _: &Cluster) -> Result<Output, HandlerError> {
+    let visits = owner.pointer("/status/visits").and_then(Value::as_u64);
+    Ok(match visits < Some(10) {
+        true => Output::new().status(json!({"want": "more"})),
+        false => Output::new(),
+    })
 }

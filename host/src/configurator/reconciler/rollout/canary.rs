@@ -92,7 +92,7 @@ impl Reconciler {
             return self.roll_back(candidate.identity.rejection(message));
         }
         let is_empty = evidence.census.fit == 0;
-        let is_sound = evidence.is_sound();
+        let is_sound = evidence.is_sound() && !evidence.follows_requeues(canary.started_at, now);
         let halt = match &evidence.census.example {
             Some(example) => format!(
                 "{} not ready: {example}",
@@ -241,6 +241,7 @@ fn local_status(
             fit: census.fit,
             named: census.named,
             unready: if is_staged { census.unready } else { 0 },
+            recurring: census.recurring,
             example: census.example.clone().filter(|_| is_staged),
             spare: census.spare.as_ref().map(|spare| spare.uid.clone()),
             is_spare_fit: census.spare.as_ref().is_some_and(|spare| spare.is_fit),

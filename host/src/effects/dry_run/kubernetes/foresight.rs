@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use configurator_cluster::objects::text;
 use configurator_core::document::Document;
 use configurator_core::graph::data::is_custom;
+use configurator_core::kubernetes_call::KubernetesCall;
 use configurator_core::request::{KubernetesRequest, api_version};
 use configurator_core::result::SinkResponse;
 use configurator_core::rollout::outlook::{Foresight, Outlook, Written};
@@ -19,8 +20,9 @@ use super::{DryRunKubernetes, Key, PlannedObject};
 /// The resource version of an object that an earlier run of the plan has changed. A dry run leaves the stored one.
 const PLANNED_VERSION: &str = "999999999999999999";
 
-pub(super) fn has_planned_version(object: &Value) -> bool {
-    text(object, "/metadata/resourceVersion") == PLANNED_VERSION
+pub(super) fn has_planned_version(call: &KubernetesCall) -> bool {
+    call.body()
+        .is_some_and(|body| body.contains(PLANNED_VERSION))
 }
 
 /// A planned object whose next status only the cluster can tell.

@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use super::site::{EVERYDAY, Site};
 use crate::everyday::DEPLOYMENT;
 use crate::everyday::promises::dice::Dice;
-use crate::everyday::promises::{SITE, definition, replay};
+use crate::everyday::promises::replay;
 use crate::everyday::stage::object;
 use crate::sets::scene::CONFIG_MAP;
 
@@ -32,19 +32,19 @@ const HABITS: [&str; 8] = [
     "asks",
     "copies",
 ];
-const OWNERS: usize = 6;
+pub const OWNERS: usize = 6;
 
 /// The numbers rise with each commit that changes them.
 #[derive(Debug, Clone, Copy, PartialEq)]
-struct Revision {
-    image: u32,
-    is_broken: bool,
-    setting: u32,
-    replicas: u64,
-    comment: u32,
+pub struct Revision {
+    pub image: u32,
+    pub is_broken: bool,
+    pub setting: u32,
+    pub replicas: u64,
+    pub comment: u32,
 }
 
-const FIRST: Revision = Revision {
+pub const FIRST: Revision = Revision {
     image: 0,
     is_broken: false,
     setting: 0,
@@ -53,7 +53,7 @@ const FIRST: Revision = Revision {
 };
 
 impl Revision {
-    fn spec(self) -> Value {
+    pub fn spec(self) -> Value {
         let image = format!(
             "{}:{}",
             if self.is_broken { "broken" } else { "web" },
@@ -69,7 +69,7 @@ impl Revision {
     }
 }
 
-async fn start(seed: u64, hosts: usize, habits: &[&str]) -> Result<Site> {
+pub async fn start(seed: u64, hosts: usize, habits: &[&str]) -> Result<Site> {
     let site = Site::start_with(seed, hosts, &FIRST.spec()).await?;
     for (number, habit) in habits.iter().enumerate() {
         let metadata = json!({"namespace": "shop", "labels": {"owner": "yes"}});
@@ -85,7 +85,7 @@ async fn start(seed: u64, hosts: usize, habits: &[&str]) -> Result<Site> {
 }
 
 /// Returns the number of the image, the stamp and the replicas of each Deployment.
-async fn deployments(site: &Site) -> Result<BTreeMap<String, (u32, Option<u32>, u64)>> {
+pub async fn deployments(site: &Site) -> Result<BTreeMap<String, (u32, Option<u32>, u64)>> {
     let all = site.all(DEPLOYMENT).await?.into_iter().map(|(name, web)| {
         let (_, image) = text(&web, "/spec/template/spec/containers/0/image")
             .split_once(':')
@@ -122,6 +122,8 @@ async fn play(seed: u64, log: &mut Vec<String>) -> Result<()> {
     let habits = Vec::from_iter((0..OWNERS).map(|_| common.unwrap_or_else(|| dice.pick(&HABITS))));
     log.push(format!("{habits:?}"));
     let mut site = start(seed, dice.pick(&[1, 1, 1, 2]), &habits).await?;
+    // A handler that drains takes up to a minute to return, too.
+    let way_back = if habits.contains(&"drains") { 80 } else { 20 };
     let (mut declared, mut stable, mut approved) = (FIRST, FIRST, vec![FIRST]);
     let (mut last, mut may_return, mut broken_ones) =
         (deployments(&site).await?, 0, BTreeSet::new());
@@ -159,12 +161,12 @@ async fn play(seed: u64, log: &mut Vec<String>) -> Result<()> {
                 site.declare(&stable.spec()).await?;
                 site.unpin().await?;
                 (declared, may_return) = (stable, 2);
-                site.pass(20).await?;
+                site.pass(way_back).await?;
             }
             _ => {
                 let _ = control::roll_back(&site.client(), &site.configurator().await?, None).await;
                 may_return = 2;
-                site.pass(20).await?;
+                site.pass(way_back).await?;
             }
         }
         log.push(format!("{action} {declared:?}"));
@@ -245,6 +247,8 @@ async fn the_summary_shows_what_later_runs_do() -> Result<()> {
         ("sleeps", setting, "1 updates a ConfigMap (/data/setting); 1 unknown".to_owned()),
         ("lists", setting, "1 deletes a Job; 1 updates a ConfigMap (/data/setting); 1 creates a Job; 1 unknown".to_owned()),
         ("versions", setting, "1 restarts a Deployment (/spec/template/metadata/annotations/stamp); 1 updates a ConfigMap (/data/setting)".to_owned()),
+        ("expires", setting, "1 updates a ConfigMap (/data/setting); 1 unknown".to_owned()),
+        ("renews", image, format!("1 deletes a Job; {restart}; 1 updates a Job (/metadata/labels/next); 1 creates a Job")),
         ("plain", Revision { replicas: 1, ..FIRST }, "1 restarts a Deployment (/spec/replicas)".to_owned()),
     ] {
         let message = summary_of(&[habit], revision).await?;
@@ -276,49 +280,6 @@ async fn an_object_that_reads_what_the_upgrade_of_another_one_changes_is_unknown
     let summary = "0 unchanged; 1 updates a ConfigMap (/data/setting); 1 unknown";
     ensure!(message.contains(summary), "{message}");
     Ok(())
-}
-
-#[tokio::test(start_paused = true)]
-async fn the_phase_that_an_upkeep_starts_is_rehearsed_and_tested_in_its_step() -> Result<()> {
-    let spec = |revision: Revision| {
-        let mut spec = revision.spec();
-        let event = json!({"when": "object.status.want != object.status.have", "to": "Installing"});
-        spec["chain"] = Value::Null;
-        spec["watch"] = json!({"apiVersion": SITE.0, "kind": SITE.1, "labelSelector": null});
-        spec["machine"] = json!({"phases": [
-            {"name": "Installing", "handler": "install", "onDone": "Running", "onError": "Broken"},
-            {"name": "Running", "stable": true, "upkeep": "notice", "events": [event]},
-            {"name": "Broken", "stable": true},
-        ]});
-        spec
-    };
-    let site = Site::start_with(0, 1, &spec(FIRST)).await?;
-    apply(&site.client(), &definition()).await?;
-    for number in 0..OWNERS {
-        let fields = json!({"metadata": {"namespace": "shop"}, "spec": {}});
-        apply(&site.client(), &object(SITE, &format!("a{number}"), fields)).await?;
-    }
-    site.pass(90).await?;
-    let broken = Revision {
-        image: 1,
-        is_broken: true,
-        ..FIRST
-    };
-    site.declare(&spec(broken)).await?;
-    let status = site.until("/rollout/stage", "Held").await?;
-    ensure!(
-        text(&status, "/rollout/message").contains("6 restart a Deployment"),
-        "{status}"
-    );
-    control::approve(&site.client(), &site.configurator().await?, None).await?;
-    site.pass(120).await?;
-    let (all, status) = (deployments(&site).await?, site.status().await?);
-    let upgraded = all.values().filter(|(image, ..)| *image == 1).count();
-    ensure!(
-        upgraded == 1 && status["rollout"]["step"] == 1,
-        "{all:?} {status}"
-    );
-    site.stop().await
 }
 
 #[tokio::test(start_paused = true)]

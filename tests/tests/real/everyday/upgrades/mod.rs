@@ -6,3 +6,4 @@ mod histories;
 mod rehearsals;
 mod site;
 mod steps;
+mod waits;
