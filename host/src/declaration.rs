@@ -7,6 +7,8 @@ mod chain;
 mod endpoints;
 mod flows;
 mod from_object;
+#[cfg(test)]
+pub(crate) use self::endpoints::login_of;
 mod handler;
 mod machine;
 pub(crate) mod manifest_files;

@@ -93,16 +93,23 @@ pub fn install_npm_packages(name: &str, sources: &str) -> Result<PathBuf> {
 }
 
 fn python_venv() -> Result<PathBuf> {
-    install_venv("venv", "requirements.txt")
+    install_venv("venv", SOURCES, "requirements.txt")
 }
 
 /// Installs the build tools that the Python projects of the last release name.
 pub fn released_python_venv() -> Result<PathBuf> {
-    install_venv("released-venv", "released-requirements.txt")
+    install_venv("released-venv", SOURCES, "released-requirements.txt")
 }
 
-fn install_venv(name: &str, requirements: &str) -> Result<PathBuf> {
-    let requirements = cargo::workspace().join(SOURCES).join(requirements);
+/// Installs the clients and the servers with which the tests check logins.
+pub fn install_vendors() -> Result<PathBuf> {
+    let sources = "tests/servers/vendors";
+    install_npm_packages("vendors", sources)?;
+    install_venv("vendors-venv", sources, "requirements.txt")
+}
+
+fn install_venv(name: &str, sources: &str, requirements: &str) -> Result<PathBuf> {
+    let requirements = cargo::workspace().join(sources).join(requirements);
     let files = [requirements.clone()];
     cache::install(
         &format!("languages/{name}"),

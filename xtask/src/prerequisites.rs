@@ -29,6 +29,7 @@ pub const CURL: Tool = Tool::new("curl", "curl --version", "curl");
 pub const CXX: Tool = Tool::new("a C++ compiler", "${CXX:-c++} --version", "g++");
 pub const GIT: Tool = Tool::new("git", "git --version", "git");
 pub const GO: Tool = Tool::new("Go", "go version", "golang").since(&[1, 27]);
+pub const OPENSSL: Tool = Tool::new("OpenSSL", "openssl version", "openssl");
 pub const IP: Tool = Tool::new(
     "ip",
     "PATH=/usr/sbin:/usr/bin:/sbin:/bin ip -Version",

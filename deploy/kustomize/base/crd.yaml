@@ -477,6 +477,97 @@ spec:
                 items:
                   description: An HTTP server whose credentials the host adds.
                   properties:
+                    azure:
+                      description: A login to Azure.
+                      nullable: true
+                      properties:
+                        audience:
+                          description: The audience of its token. Defaults to `api://AzureADTokenExchange`.
+                          nullable: true
+                          type: string
+                        authorityHost:
+                          description: The URL of Entra ID. Defaults to `https://login.microsoftonline.com`.
+                          nullable: true
+                          type: string
+                        ca:
+                          description: The only authorities to trust for `authorityHost`.
+                          nullable: true
+                          properties:
+                            key:
+                              description: The key in the Secret. Defaults to `ca.crt`.
+                              nullable: true
+                              type: string
+                            pem:
+                              description: The certificates in PEM. Set either this or `secret`.
+                              nullable: true
+                              type: string
+                            secret:
+                              description: The Secret with the certificates in PEM.
+                              nullable: true
+                              properties:
+                                name:
+                                  description: The name.
+                                  minLength: 1
+                                  type: string
+                                namespace:
+                                  description: >-
+                                    The namespace. Defaults to the Configurator's namespace. Required in a
+                                    ClusterConfigurator.
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                          type: object
+                        clientId:
+                          description: >-
+                            The application or the managed identity. Defaults to the ServiceAccount's
+                            annotation `azure.workload.identity/client-id`.
+                          nullable: true
+                          type: string
+                        scope:
+                          description: The scope, such as `https://management.azure.com/.default`.
+                          type: string
+                        secret:
+                          description: >-
+                            The Secret with a certificate in `tls.crt` and its RSA key in `tls.key`,
+                            instead of `serviceAccount`.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        serviceAccount:
+                          description: The ServiceAccount of a workload identity.
+                          nullable: true
+                          properties:
+                            name:
+                              description: The name.
+                              type: string
+                            namespace:
+                              description: |-
+                                The namespace. Defaults to the Configurator's namespace. Required in a ClusterConfigurator. `SameAsObject` means the namespace of
+                                each watched object.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        tenantId:
+                          description: >-
+                            The tenant. Defaults to the ServiceAccount's annotation
+                            `azure.workload.identity/tenant-id`.
+                          nullable: true
+                          type: string
+                      required:
+                      - scope
+                      type: object
                     basicAuth:
                       description: A basic login from the keys `username` and `password` of a Secret.
                       nullable: true
@@ -575,10 +666,186 @@ spec:
                           nullable: true
                           type: string
                       type: object
+                    githubApp:
+                      description: A login as a GitHub App.
+                      nullable: true
+                      properties:
+                        apiUrl:
+                          description: >-
+                            The URL of the API. Defaults to `https://api.github.com`. For GitHub Enterprise
+                            Server, it ends with `/api/v3`.
+                          nullable: true
+                          type: string
+                        appId:
+                          description: The ID of the app.
+                          format: int64
+                          minimum: 0.0
+                          type: integer
+                        installationId:
+                          description: The ID of its installation.
+                          format: int64
+                          minimum: 0.0
+                          type: integer
+                        key:
+                          description: The key in the Secret. Defaults to `private-key.pem`.
+                          nullable: true
+                          type: string
+                        permissions:
+                          additionalProperties:
+                            type: string
+                          description: "The permissions to which the token is limited, such as `{contents: read}`."
+                          type: object
+                        repositories:
+                          description: The names of the repositories to which the token is limited.
+                          items:
+                            type: string
+                          type: array
+                        secret:
+                          description: The Secret with the app's private key. Defaults to that of `fromObject.secret`.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                      required:
+                      - appId
+                      - installationId
+                      type: object
+                    google:
+                      description: A login to Google Cloud.
+                      nullable: true
+                      properties:
+                        audience:
+                          description: >-
+                            The audience of the ServiceAccount's token. Defaults to the provider's full
+                            name, or to GKE's `PROJECT.svc.id.goog`.
+                          nullable: true
+                          type: string
+                        ca:
+                          description: The only authorities to trust for these two URLs.
+                          nullable: true
+                          properties:
+                            key:
+                              description: The key in the Secret. Defaults to `ca.crt`.
+                              nullable: true
+                              type: string
+                            pem:
+                              description: The certificates in PEM. Set either this or `secret`.
+                              nullable: true
+                              type: string
+                            secret:
+                              description: The Secret with the certificates in PEM.
+                              nullable: true
+                              properties:
+                                name:
+                                  description: The name.
+                                  minLength: 1
+                                  type: string
+                                namespace:
+                                  description: >-
+                                    The namespace. Defaults to the Configurator's namespace. Required in a
+                                    ClusterConfigurator.
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                          type: object
+                        gke:
+                          description: The cluster, if it is one of GKE.
+                          nullable: true
+                          properties:
+                            cluster:
+                              description: Its name.
+                              type: string
+                            location:
+                              description: Its region or zone.
+                              type: string
+                            project:
+                              description: The ID of its project.
+                              type: string
+                          required:
+                          - cluster
+                          - location
+                          - project
+                          type: object
+                        iamCredentialsUrl:
+                          description: >-
+                            The URL of the service for impersonation. Defaults to
+                            `https://iamcredentials.googleapis.com`.
+                          nullable: true
+                          type: string
+                        impersonate:
+                          description: >-
+                            The address of a Google service account to act as. Defaults to the
+                            ServiceAccount's annotation `iam.gke.io/gcp-service-account`.
+                          nullable: true
+                          type: string
+                        key:
+                          description: The key in the Secret. Defaults to `key.json`.
+                          nullable: true
+                          type: string
+                        provider:
+                          description: "The provider that trusts the cluster: `projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME`."
+                          nullable: true
+                          type: string
+                        scopes:
+                          description: >-
+                            The scopes. Defaults to `https://www.googleapis.com/auth/cloud-platform`. For
+                            other ones, a ServiceAccount must impersonate.
+                          items:
+                            type: string
+                          type: array
+                        secret:
+                          description: >-
+                            The Secret with the key file of a Google service account, instead of
+                            `serviceAccount`.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        serviceAccount:
+                          description: The ServiceAccount of a workload identity. It needs either `provider` or `gke`.
+                          nullable: true
+                          properties:
+                            name:
+                              description: The name.
+                              type: string
+                            namespace:
+                              description: |-
+                                The namespace. Defaults to the Configurator's namespace. Required in a ClusterConfigurator. `SameAsObject` means the namespace of
+                                each watched object.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        tokenUrl:
+                          description: >-
+                            The URL that issues the first token. Defaults to that of `sts.googleapis.com`,
+                            or for a key file of `oauth2.googleapis.com`.
+                          nullable: true
+                          type: string
+                      type: object
                     header:
                       description: >-
-                        A header with a value from a Secret. Set at most one of `header`, `basicAuth`,
-                        `oauth2`, `serviceAccountToken` and `sigv4`.
+                        A header with a value from a Secret. An endpoint has either this or one of the
+                        logins.
                       nullable: true
                       properties:
                         key:
@@ -610,6 +877,42 @@ spec:
                           - name
                           type: object
                       type: object
+                    headers:
+                      description: Further headers with values from Secrets. They may stand beside a login.
+                      items:
+                        description: A header with a credential.
+                        properties:
+                          key:
+                            description: The key in the Secret. Defaults to `token`.
+                            nullable: true
+                            type: string
+                          name:
+                            description: The name of the header. Defaults to `Authorization`.
+                            nullable: true
+                            type: string
+                          prefix:
+                            description: The text before the value, such as `Bearer` and a space.
+                            maxLength: 1024
+                            nullable: true
+                            type: string
+                          secret:
+                            description: The Secret with the value. Required without `fromObject.secret`.
+                            properties:
+                              name:
+                                description: The name.
+                                minLength: 1
+                                type: string
+                              namespace:
+                                description: >-
+                                  The namespace. Defaults to the Configurator's namespace. Required in a
+                                  ClusterConfigurator.
+                                type: string
+                            required:
+                            - name
+                            type: object
+                        type: object
+                      maxItems: 8
+                      type: array
                     idempotencyKeys:
                       description: What a server does with the header `Idempotency-Key`.
                       enum:
@@ -617,11 +920,200 @@ spec:
                       - Ignored
                       nullable: true
                       type: string
+                    login:
+                      description: Any other login that exchanges a credential for a token.
+                      nullable: true
+                      properties:
+                        annotations:
+                          description: >-
+                            Annotations of that ServiceAccount. Each replaces `{NAME}` in the paths and the
+                            fields of the steps. Not valid with a Secret.
+                          items:
+                            type: string
+                          maxItems: 8
+                          type: array
+                        header:
+                          description: >-
+                            The header that carries the last token. By default, it is a bearer token in
+                            `Authorization`.
+                          nullable: true
+                          type: string
+                        secret:
+                          description: >-
+                            The Secret for `signedJwt`, `secretFields` and `basicAuth`. Defaults to that of
+                            `fromObject.secret`.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        serviceAccountToken:
+                          description: A token of a ServiceAccount as the first credential.
+                          nullable: true
+                          properties:
+                            audience:
+                              description: The audience of the token. It cannot be one that the API server accepts.
+                              type: string
+                            serviceAccount:
+                              description: The ServiceAccount. It cannot be the host's own.
+                              properties:
+                                name:
+                                  description: The name.
+                                  type: string
+                                namespace:
+                                  description: |-
+                                    The namespace. Defaults to the Configurator's namespace. Required in a ClusterConfigurator. `SameAsObject` means the namespace of
+                                    each watched object.
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                          required:
+                          - audience
+                          - serviceAccount
+                          type: object
+                        signedJwt:
+                          description: A JWT that the host signs, as the first credential.
+                          nullable: true
+                          properties:
+                            algorithm:
+                              description: The algorithm of a JWT's signature.
+                              enum:
+                              - RS256
+                              - PS256
+                              - ES256
+                              nullable: true
+                              type: string
+                            certificate:
+                              description: >-
+                                The key in the Secret with a certificate in PEM, whose digest becomes the
+                                header `x5t#S256`.
+                              nullable: true
+                              type: string
+                            claims:
+                              additionalProperties:
+                                type: string
+                              description: >-
+                                The claims. The host adds `iat` and `exp`, and beside a `sub` also `nbf` and
+                                `jti`.
+                              type: object
+                            googleKeyFile:
+                              description: >-
+                                If true, `key` holds the JSON key file of a Google service account, which also
+                                gives `kid` and `iss`.
+                              type: boolean
+                            key:
+                              description: The key in the Secret with the private key in PEM. Defaults to `tls.key`.
+                              nullable: true
+                              type: string
+                            keyId:
+                              description: The header `kid`.
+                              nullable: true
+                              type: string
+                          type: object
+                        steps:
+                          description: The requests, in order.
+                          items:
+                            description: One `POST` request of a login.
+                            properties:
+                              advice:
+                                description: What to check if the server refuses the request. The error has this text.
+                                maxLength: 1024
+                                nullable: true
+                                type: string
+                              basicAuth:
+                                description: >-
+                                  If true, the request has a basic login from the keys `client_id` and
+                                  `client_secret` of the Secret.
+                                type: boolean
+                              ca:
+                                description: >-
+                                  The only authorities to trust for `url`. Defaults to the endpoint's for the
+                                  same host and port, and else to the system's.
+                                nullable: true
+                                properties:
+                                  key:
+                                    description: The key in the Secret. Defaults to `ca.crt`.
+                                    nullable: true
+                                    type: string
+                                  pem:
+                                    description: The certificates in PEM. Set either this or `secret`.
+                                    nullable: true
+                                    type: string
+                                  secret:
+                                    description: The Secret with the certificates in PEM.
+                                    nullable: true
+                                    properties:
+                                      name:
+                                        description: The name.
+                                        minLength: 1
+                                        type: string
+                                      namespace:
+                                        description: >-
+                                          The namespace. Defaults to the Configurator's namespace. Required in a
+                                          ClusterConfigurator.
+                                        type: string
+                                    required:
+                                    - name
+                                    type: object
+                                type: object
+                              credentialField:
+                                description: >-
+                                  The field that carries the first credential, or the token of the step before.
+                                  By default, that is a bearer token.
+                                nullable: true
+                                type: string
+                              expiry:
+                                description: >-
+                                  The path of the token's lifetime in seconds, or of the time of its end.
+                                  Defaults to `.expires_in`.
+                                nullable: true
+                                type: string
+                              form:
+                                additionalProperties:
+                                  type: string
+                                description: The fields of a form. Without any, the body is JSON.
+                                type: object
+                              json:
+                                description: The fields of a body in JSON.
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                              optional:
+                                description: >-
+                                  If true, the host skips this step for a ServiceAccount that lacks one of its
+                                  annotations. Not valid for the first step.
+                                type: boolean
+                              secretFields:
+                                additionalProperties:
+                                  type: string
+                                description: Further fields, each with the key of its value in the Secret.
+                                type: object
+                              token:
+                                description: The path of the token in the response. Defaults to `.access_token`.
+                                nullable: true
+                                type: string
+                              url:
+                                description: The URL. `capabilities.http` must allow `POST` to its host.
+                                type: string
+                            required:
+                            - url
+                            type: object
+                          maxItems: 3
+                          type: array
+                      type: object
                     name:
                       description: "The name in the URLs of handlers: `endpoint://NAME/PATH`."
                       type: string
                     oauth2:
-                      description: A bearer token that the host obtains with the client credentials of OAuth 2.
+                      description: A bearer token that the host obtains from a server of OAuth 2.
                       nullable: true
                       properties:
                         ca:
@@ -656,16 +1148,56 @@ spec:
                               type: object
                           type: object
                         clientAuthentication:
-                          description: The part of a token request that carries the client's ID and secret.
+                          description: The way in which a client of OAuth 2 proves who it is.
                           enum:
                           - Header
                           - Body
+                          - PrivateKeyJwt
+                          - ServiceAccountToken
+                          - None
+                          nullable: true
+                          type: string
+                        clientId:
+                          description: The ID of a client that has no `client_secret`.
+                          nullable: true
+                          type: string
+                        grant:
+                          description: A grant of OAuth 2.
+                          enum:
+                          - ClientCredentials
+                          - Password
+                          - TokenExchange
                           nullable: true
                           type: string
                         parameters:
                           additionalProperties:
                             type: string
                           description: Further parameters of the token request, such as `audience` or `resource`.
+                          type: object
+                        privateKeyJwt:
+                          description: "The settings for `clientAuthentication: PrivateKeyJwt`."
+                          nullable: true
+                          properties:
+                            algorithm:
+                              description: The algorithm of a JWT's signature.
+                              enum:
+                              - RS256
+                              - PS256
+                              - ES256
+                              nullable: true
+                              type: string
+                            audience:
+                              description: The audience. Defaults to `tokenUrl`.
+                              nullable: true
+                              type: string
+                            key:
+                              description: The key in the Secret with the private key in PEM. Defaults to `tls.key`.
+                              nullable: true
+                              type: string
+                            keyId:
+                              description: The header `kid`.
+                              nullable: true
+                              type: string
                           type: object
                         scopes:
                           description: The scopes to request.
@@ -674,8 +1206,8 @@ spec:
                           type: array
                         secret:
                           description: >-
-                            The Secret with the keys `client_id` and `client_secret`. Defaults to that of
-                            `fromObject.secret`.
+                            The Secret with `client_id` and `client_secret`, or with what `grant` and
+                            `clientAuthentication` need. Defaults to that of `fromObject.secret`.
                           properties:
                             name:
                               description: The name.
@@ -688,6 +1220,31 @@ spec:
                               type: string
                           required:
                           - name
+                          type: object
+                        serviceAccountToken:
+                          description: The token to exchange, or to send as the client's assertion.
+                          nullable: true
+                          properties:
+                            audience:
+                              description: The audience of the token. It cannot be one that the API server accepts.
+                              type: string
+                            serviceAccount:
+                              description: The ServiceAccount. It cannot be the host's own.
+                              properties:
+                                name:
+                                  description: The name.
+                                  type: string
+                                namespace:
+                                  description: |-
+                                    The namespace. Defaults to the Configurator's namespace. Required in a ClusterConfigurator. `SameAsObject` means the namespace of
+                                    each watched object.
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                          required:
+                          - audience
+                          - serviceAccount
                           type: object
                         tokenUrl:
                           description: The URL that issues tokens. `capabilities.http` must allow `POST` to its host.
@@ -722,6 +1279,15 @@ spec:
                       required:
                       - requests
                       type: object
+                    secretResponseFields:
+                      description: |-
+                        The paths of the fields in which responses hold secrets, such as `.password`. The host keeps their values out of logs, statuses and
+                        recordings. They add to those that the host knows for Vault and the secret managers of AWS, Google and Azure. `[]` drops those.
+                      items:
+                        type: string
+                      maxItems: 16
+                      nullable: true
+                      type: array
                     serviceAccountToken:
                       description: A bearer token of a ServiceAccount.
                       nullable: true
@@ -736,9 +1302,9 @@ spec:
                               description: The name.
                               type: string
                             namespace:
-                              description: >-
-                                The namespace. Defaults to the Configurator's namespace. Required in a
-                                ClusterConfigurator.
+                              description: |-
+                                The namespace. Defaults to the Configurator's namespace. Required in a ClusterConfigurator. `SameAsObject` means the namespace of
+                                each watched object.
                               type: string
                           required:
                           - name
@@ -751,6 +1317,63 @@ spec:
                       description: A signature of each request, with AWS Signature Version 4.
                       nullable: true
                       properties:
+                        assumeRole:
+                          description: >-
+                            A role that the host assumes with the keys of `secret` or `webIdentity`, as in
+                            another account.
+                          nullable: true
+                          properties:
+                            ca:
+                              description: >-
+                                The only authorities to trust for `stsUrl`. Defaults to the endpoint's for the
+                                same host and port, and else to the system's.
+                              nullable: true
+                              properties:
+                                key:
+                                  description: The key in the Secret. Defaults to `ca.crt`.
+                                  nullable: true
+                                  type: string
+                                pem:
+                                  description: The certificates in PEM. Set either this or `secret`.
+                                  nullable: true
+                                  type: string
+                                secret:
+                                  description: The Secret with the certificates in PEM.
+                                  nullable: true
+                                  properties:
+                                    name:
+                                      description: The name.
+                                      minLength: 1
+                                      type: string
+                                    namespace:
+                                      description: >-
+                                        The namespace. Defaults to the Configurator's namespace. Required in a
+                                        ClusterConfigurator.
+                                      type: string
+                                  required:
+                                  - name
+                                  type: object
+                              type: object
+                            externalId:
+                              description: The external ID that the role's trust policy demands.
+                              nullable: true
+                              type: string
+                            region:
+                              description: The region of the Security Token Service. Defaults to `sigv4.region`.
+                              nullable: true
+                              type: string
+                            roleArn:
+                              description: The ARN of the role.
+                              type: string
+                            stsUrl:
+                              description: >-
+                                Its URL. `capabilities.http` must allow `POST` to its host. Defaults to that of
+                                AWS in `region`.
+                              nullable: true
+                              type: string
+                          required:
+                          - roleArn
+                          type: object
                         region:
                           description: The region, such as `eu-west-1`. Required without `fromObject.region`.
                           type: string
@@ -816,7 +1439,10 @@ spec:
                                   type: object
                               type: object
                             roleArn:
-                              description: The ARN of the role.
+                              description: >-
+                                The ARN of the role. Defaults to the ServiceAccount's annotation
+                                `eks.amazonaws.com/role-arn`.
+                              nullable: true
                               type: string
                             serviceAccount:
                               description: The ServiceAccount. It cannot be the host's own.
@@ -825,9 +1451,9 @@ spec:
                                   description: The name.
                                   type: string
                                 namespace:
-                                  description: >-
-                                    The namespace. Defaults to the Configurator's namespace. Required in a
-                                    ClusterConfigurator.
+                                  description: |-
+                                    The namespace. Defaults to the Configurator's namespace. Required in a ClusterConfigurator. `SameAsObject` means the namespace of
+                                    each watched object.
                                   type: string
                               required:
                               - name
@@ -839,7 +1465,6 @@ spec:
                               nullable: true
                               type: string
                           required:
-                          - roleArn
                           - serviceAccount
                           type: object
                       required:
@@ -850,6 +1475,69 @@ spec:
                         The base URL. A handler cannot leave its path. `capabilities.http` must allow
                         its host. Set either this or `fromObject.url`.
                       type: string
+                    vault:
+                      description: A login to Vault.
+                      nullable: true
+                      properties:
+                        audience:
+                          description: The audience of its token. Defaults to `vault`.
+                          nullable: true
+                          type: string
+                        method:
+                          description: An auth method of Vault.
+                          enum:
+                          - kubernetes
+                          - jwt
+                          - approle
+                          nullable: true
+                          type: string
+                        mount:
+                          description: The path at which the method is enabled. Defaults to its name.
+                          nullable: true
+                          type: string
+                        namespace:
+                          description: Vault's namespace in which the method is enabled.
+                          nullable: true
+                          type: string
+                        role:
+                          description: >-
+                            The role, except for `approle`. Defaults to the ServiceAccount's annotation
+                            `vault.hashicorp.com/role`.
+                          nullable: true
+                          type: string
+                        secret:
+                          description: >-
+                            The Secret with `role_id` and `secret_id` for `approle`, or with a token in
+                            `jwt` instead of `serviceAccount`.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        serviceAccount:
+                          description: The ServiceAccount for `kubernetes` and `jwt`.
+                          nullable: true
+                          properties:
+                            name:
+                              description: The name.
+                              type: string
+                            namespace:
+                              description: |-
+                                The namespace. Defaults to the Configurator's namespace. Required in a ClusterConfigurator. `SameAsObject` means the namespace of
+                                each watched object.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                      type: object
                   required:
                   - name
                   type: object
@@ -3345,6 +4033,14 @@ spec:
                               maximum: 4294967295.0
                               minimum: 0.0
                               type: integer
+                            recurring:
+                              description: >-
+                                The number of ready objects whose handlers ask for another run, and may always
+                                do so.
+                              format: int64
+                              maximum: 4294967295.0
+                              minimum: 0.0
+                              type: integer
                             shards:
                               description: The shards whose objects the host has counted.
                               items:
@@ -3869,7 +4565,9 @@ spec:
                     description: The revision that it replaces.
                     type: string
                   heldStep:
-                    description: The number of the step that waits for its own approval.
+                    description: >-
+                      The number of the step that waits for its own approval. The number after the
+                      last step stands for the promotion.
                     format: int64
                     maximum: 255.0
                     minimum: 0.0
@@ -3898,6 +4596,22 @@ spec:
                       broken:
                         default: 0
                         description: The number of objects that fail alike on both revisions.
+                        format: int64
+                        maximum: 4294967295.0
+                        minimum: 0.0
+                        type: integer
+                      busy:
+                        description: >-
+                          The number of objects whose plan ends early on the revision that they run, as
+                          that of a machine in an active phase does.
+                        format: int64
+                        maximum: 4294967295.0
+                        minimum: 0.0
+                        type: integer
+                      deferred:
+                        description: >-
+                          The number of objects whose upgrade goes on at a time that no plan can tell.
+                          Each step then waits for an approval.
                         format: int64
                         maximum: 4294967295.0
                         minimum: 0.0
@@ -4529,6 +5243,97 @@ spec:
                 items:
                   description: An HTTP server whose credentials the host adds.
                   properties:
+                    azure:
+                      description: A login to Azure.
+                      nullable: true
+                      properties:
+                        audience:
+                          description: The audience of its token. Defaults to `api://AzureADTokenExchange`.
+                          nullable: true
+                          type: string
+                        authorityHost:
+                          description: The URL of Entra ID. Defaults to `https://login.microsoftonline.com`.
+                          nullable: true
+                          type: string
+                        ca:
+                          description: The only authorities to trust for `authorityHost`.
+                          nullable: true
+                          properties:
+                            key:
+                              description: The key in the Secret. Defaults to `ca.crt`.
+                              nullable: true
+                              type: string
+                            pem:
+                              description: The certificates in PEM. Set either this or `secret`.
+                              nullable: true
+                              type: string
+                            secret:
+                              description: The Secret with the certificates in PEM.
+                              nullable: true
+                              properties:
+                                name:
+                                  description: The name.
+                                  minLength: 1
+                                  type: string
+                                namespace:
+                                  description: >-
+                                    The namespace. Defaults to the Configurator's namespace. Required in a
+                                    ClusterConfigurator.
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                          type: object
+                        clientId:
+                          description: >-
+                            The application or the managed identity. Defaults to the ServiceAccount's
+                            annotation `azure.workload.identity/client-id`.
+                          nullable: true
+                          type: string
+                        scope:
+                          description: The scope, such as `https://management.azure.com/.default`.
+                          type: string
+                        secret:
+                          description: >-
+                            The Secret with a certificate in `tls.crt` and its RSA key in `tls.key`,
+                            instead of `serviceAccount`.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        serviceAccount:
+                          description: The ServiceAccount of a workload identity.
+                          nullable: true
+                          properties:
+                            name:
+                              description: The name.
+                              type: string
+                            namespace:
+                              description: |-
+                                The namespace. Defaults to the Configurator's namespace. Required in a ClusterConfigurator. `SameAsObject` means the namespace of
+                                each watched object.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        tenantId:
+                          description: >-
+                            The tenant. Defaults to the ServiceAccount's annotation
+                            `azure.workload.identity/tenant-id`.
+                          nullable: true
+                          type: string
+                      required:
+                      - scope
+                      type: object
                     basicAuth:
                       description: A basic login from the keys `username` and `password` of a Secret.
                       nullable: true
@@ -4627,10 +5432,186 @@ spec:
                           nullable: true
                           type: string
                       type: object
+                    githubApp:
+                      description: A login as a GitHub App.
+                      nullable: true
+                      properties:
+                        apiUrl:
+                          description: >-
+                            The URL of the API. Defaults to `https://api.github.com`. For GitHub Enterprise
+                            Server, it ends with `/api/v3`.
+                          nullable: true
+                          type: string
+                        appId:
+                          description: The ID of the app.
+                          format: int64
+                          minimum: 0.0
+                          type: integer
+                        installationId:
+                          description: The ID of its installation.
+                          format: int64
+                          minimum: 0.0
+                          type: integer
+                        key:
+                          description: The key in the Secret. Defaults to `private-key.pem`.
+                          nullable: true
+                          type: string
+                        permissions:
+                          additionalProperties:
+                            type: string
+                          description: "The permissions to which the token is limited, such as `{contents: read}`."
+                          type: object
+                        repositories:
+                          description: The names of the repositories to which the token is limited.
+                          items:
+                            type: string
+                          type: array
+                        secret:
+                          description: The Secret with the app's private key. Defaults to that of `fromObject.secret`.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                      required:
+                      - appId
+                      - installationId
+                      type: object
+                    google:
+                      description: A login to Google Cloud.
+                      nullable: true
+                      properties:
+                        audience:
+                          description: >-
+                            The audience of the ServiceAccount's token. Defaults to the provider's full
+                            name, or to GKE's `PROJECT.svc.id.goog`.
+                          nullable: true
+                          type: string
+                        ca:
+                          description: The only authorities to trust for these two URLs.
+                          nullable: true
+                          properties:
+                            key:
+                              description: The key in the Secret. Defaults to `ca.crt`.
+                              nullable: true
+                              type: string
+                            pem:
+                              description: The certificates in PEM. Set either this or `secret`.
+                              nullable: true
+                              type: string
+                            secret:
+                              description: The Secret with the certificates in PEM.
+                              nullable: true
+                              properties:
+                                name:
+                                  description: The name.
+                                  minLength: 1
+                                  type: string
+                                namespace:
+                                  description: >-
+                                    The namespace. Defaults to the Configurator's namespace. Required in a
+                                    ClusterConfigurator.
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                          type: object
+                        gke:
+                          description: The cluster, if it is one of GKE.
+                          nullable: true
+                          properties:
+                            cluster:
+                              description: Its name.
+                              type: string
+                            location:
+                              description: Its region or zone.
+                              type: string
+                            project:
+                              description: The ID of its project.
+                              type: string
+                          required:
+                          - cluster
+                          - location
+                          - project
+                          type: object
+                        iamCredentialsUrl:
+                          description: >-
+                            The URL of the service for impersonation. Defaults to
+                            `https://iamcredentials.googleapis.com`.
+                          nullable: true
+                          type: string
+                        impersonate:
+                          description: >-
+                            The address of a Google service account to act as. Defaults to the
+                            ServiceAccount's annotation `iam.gke.io/gcp-service-account`.
+                          nullable: true
+                          type: string
+                        key:
+                          description: The key in the Secret. Defaults to `key.json`.
+                          nullable: true
+                          type: string
+                        provider:
+                          description: "The provider that trusts the cluster: `projects/NUMBER/locations/global/workloadIdentityPools/POOL/providers/NAME`."
+                          nullable: true
+                          type: string
+                        scopes:
+                          description: >-
+                            The scopes. Defaults to `https://www.googleapis.com/auth/cloud-platform`. For
+                            other ones, a ServiceAccount must impersonate.
+                          items:
+                            type: string
+                          type: array
+                        secret:
+                          description: >-
+                            The Secret with the key file of a Google service account, instead of
+                            `serviceAccount`.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        serviceAccount:
+                          description: The ServiceAccount of a workload identity. It needs either `provider` or `gke`.
+                          nullable: true
+                          properties:
+                            name:
+                              description: The name.
+                              type: string
+                            namespace:
+                              description: |-
+                                The namespace. Defaults to the Configurator's namespace. Required in a ClusterConfigurator. `SameAsObject` means the namespace of
+                                each watched object.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        tokenUrl:
+                          description: >-
+                            The URL that issues the first token. Defaults to that of `sts.googleapis.com`,
+                            or for a key file of `oauth2.googleapis.com`.
+                          nullable: true
+                          type: string
+                      type: object
                     header:
                       description: >-
-                        A header with a value from a Secret. Set at most one of `header`, `basicAuth`,
-                        `oauth2`, `serviceAccountToken` and `sigv4`.
+                        A header with a value from a Secret. An endpoint has either this or one of the
+                        logins.
                       nullable: true
                       properties:
                         key:
@@ -4662,6 +5643,42 @@ spec:
                           - name
                           type: object
                       type: object
+                    headers:
+                      description: Further headers with values from Secrets. They may stand beside a login.
+                      items:
+                        description: A header with a credential.
+                        properties:
+                          key:
+                            description: The key in the Secret. Defaults to `token`.
+                            nullable: true
+                            type: string
+                          name:
+                            description: The name of the header. Defaults to `Authorization`.
+                            nullable: true
+                            type: string
+                          prefix:
+                            description: The text before the value, such as `Bearer` and a space.
+                            maxLength: 1024
+                            nullable: true
+                            type: string
+                          secret:
+                            description: The Secret with the value. Required without `fromObject.secret`.
+                            properties:
+                              name:
+                                description: The name.
+                                minLength: 1
+                                type: string
+                              namespace:
+                                description: >-
+                                  The namespace. Defaults to the Configurator's namespace. Required in a
+                                  ClusterConfigurator.
+                                type: string
+                            required:
+                            - name
+                            type: object
+                        type: object
+                      maxItems: 8
+                      type: array
                     idempotencyKeys:
                       description: What a server does with the header `Idempotency-Key`.
                       enum:
@@ -4669,11 +5686,200 @@ spec:
                       - Ignored
                       nullable: true
                       type: string
+                    login:
+                      description: Any other login that exchanges a credential for a token.
+                      nullable: true
+                      properties:
+                        annotations:
+                          description: >-
+                            Annotations of that ServiceAccount. Each replaces `{NAME}` in the paths and the
+                            fields of the steps. Not valid with a Secret.
+                          items:
+                            type: string
+                          maxItems: 8
+                          type: array
+                        header:
+                          description: >-
+                            The header that carries the last token. By default, it is a bearer token in
+                            `Authorization`.
+                          nullable: true
+                          type: string
+                        secret:
+                          description: >-
+                            The Secret for `signedJwt`, `secretFields` and `basicAuth`. Defaults to that of
+                            `fromObject.secret`.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        serviceAccountToken:
+                          description: A token of a ServiceAccount as the first credential.
+                          nullable: true
+                          properties:
+                            audience:
+                              description: The audience of the token. It cannot be one that the API server accepts.
+                              type: string
+                            serviceAccount:
+                              description: The ServiceAccount. It cannot be the host's own.
+                              properties:
+                                name:
+                                  description: The name.
+                                  type: string
+                                namespace:
+                                  description: |-
+                                    The namespace. Defaults to the Configurator's namespace. Required in a ClusterConfigurator. `SameAsObject` means the namespace of
+                                    each watched object.
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                          required:
+                          - audience
+                          - serviceAccount
+                          type: object
+                        signedJwt:
+                          description: A JWT that the host signs, as the first credential.
+                          nullable: true
+                          properties:
+                            algorithm:
+                              description: The algorithm of a JWT's signature.
+                              enum:
+                              - RS256
+                              - PS256
+                              - ES256
+                              nullable: true
+                              type: string
+                            certificate:
+                              description: >-
+                                The key in the Secret with a certificate in PEM, whose digest becomes the
+                                header `x5t#S256`.
+                              nullable: true
+                              type: string
+                            claims:
+                              additionalProperties:
+                                type: string
+                              description: >-
+                                The claims. The host adds `iat` and `exp`, and beside a `sub` also `nbf` and
+                                `jti`.
+                              type: object
+                            googleKeyFile:
+                              description: >-
+                                If true, `key` holds the JSON key file of a Google service account, which also
+                                gives `kid` and `iss`.
+                              type: boolean
+                            key:
+                              description: The key in the Secret with the private key in PEM. Defaults to `tls.key`.
+                              nullable: true
+                              type: string
+                            keyId:
+                              description: The header `kid`.
+                              nullable: true
+                              type: string
+                          type: object
+                        steps:
+                          description: The requests, in order.
+                          items:
+                            description: One `POST` request of a login.
+                            properties:
+                              advice:
+                                description: What to check if the server refuses the request. The error has this text.
+                                maxLength: 1024
+                                nullable: true
+                                type: string
+                              basicAuth:
+                                description: >-
+                                  If true, the request has a basic login from the keys `client_id` and
+                                  `client_secret` of the Secret.
+                                type: boolean
+                              ca:
+                                description: >-
+                                  The only authorities to trust for `url`. Defaults to the endpoint's for the
+                                  same host and port, and else to the system's.
+                                nullable: true
+                                properties:
+                                  key:
+                                    description: The key in the Secret. Defaults to `ca.crt`.
+                                    nullable: true
+                                    type: string
+                                  pem:
+                                    description: The certificates in PEM. Set either this or `secret`.
+                                    nullable: true
+                                    type: string
+                                  secret:
+                                    description: The Secret with the certificates in PEM.
+                                    nullable: true
+                                    properties:
+                                      name:
+                                        description: The name.
+                                        minLength: 1
+                                        type: string
+                                      namespace:
+                                        description: >-
+                                          The namespace. Defaults to the Configurator's namespace. Required in a
+                                          ClusterConfigurator.
+                                        type: string
+                                    required:
+                                    - name
+                                    type: object
+                                type: object
+                              credentialField:
+                                description: >-
+                                  The field that carries the first credential, or the token of the step before.
+                                  By default, that is a bearer token.
+                                nullable: true
+                                type: string
+                              expiry:
+                                description: >-
+                                  The path of the token's lifetime in seconds, or of the time of its end.
+                                  Defaults to `.expires_in`.
+                                nullable: true
+                                type: string
+                              form:
+                                additionalProperties:
+                                  type: string
+                                description: The fields of a form. Without any, the body is JSON.
+                                type: object
+                              json:
+                                description: The fields of a body in JSON.
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                              optional:
+                                description: >-
+                                  If true, the host skips this step for a ServiceAccount that lacks one of its
+                                  annotations. Not valid for the first step.
+                                type: boolean
+                              secretFields:
+                                additionalProperties:
+                                  type: string
+                                description: Further fields, each with the key of its value in the Secret.
+                                type: object
+                              token:
+                                description: The path of the token in the response. Defaults to `.access_token`.
+                                nullable: true
+                                type: string
+                              url:
+                                description: The URL. `capabilities.http` must allow `POST` to its host.
+                                type: string
+                            required:
+                            - url
+                            type: object
+                          maxItems: 3
+                          type: array
+                      type: object
                     name:
                       description: "The name in the URLs of handlers: `endpoint://NAME/PATH`."
                       type: string
                     oauth2:
-                      description: A bearer token that the host obtains with the client credentials of OAuth 2.
+                      description: A bearer token that the host obtains from a server of OAuth 2.
                       nullable: true
                       properties:
                         ca:
@@ -4708,16 +5914,56 @@ spec:
                               type: object
                           type: object
                         clientAuthentication:
-                          description: The part of a token request that carries the client's ID and secret.
+                          description: The way in which a client of OAuth 2 proves who it is.
                           enum:
                           - Header
                           - Body
+                          - PrivateKeyJwt
+                          - ServiceAccountToken
+                          - None
+                          nullable: true
+                          type: string
+                        clientId:
+                          description: The ID of a client that has no `client_secret`.
+                          nullable: true
+                          type: string
+                        grant:
+                          description: A grant of OAuth 2.
+                          enum:
+                          - ClientCredentials
+                          - Password
+                          - TokenExchange
                           nullable: true
                           type: string
                         parameters:
                           additionalProperties:
                             type: string
                           description: Further parameters of the token request, such as `audience` or `resource`.
+                          type: object
+                        privateKeyJwt:
+                          description: "The settings for `clientAuthentication: PrivateKeyJwt`."
+                          nullable: true
+                          properties:
+                            algorithm:
+                              description: The algorithm of a JWT's signature.
+                              enum:
+                              - RS256
+                              - PS256
+                              - ES256
+                              nullable: true
+                              type: string
+                            audience:
+                              description: The audience. Defaults to `tokenUrl`.
+                              nullable: true
+                              type: string
+                            key:
+                              description: The key in the Secret with the private key in PEM. Defaults to `tls.key`.
+                              nullable: true
+                              type: string
+                            keyId:
+                              description: The header `kid`.
+                              nullable: true
+                              type: string
                           type: object
                         scopes:
                           description: The scopes to request.
@@ -4726,8 +5972,8 @@ spec:
                           type: array
                         secret:
                           description: >-
-                            The Secret with the keys `client_id` and `client_secret`. Defaults to that of
-                            `fromObject.secret`.
+                            The Secret with `client_id` and `client_secret`, or with what `grant` and
+                            `clientAuthentication` need. Defaults to that of `fromObject.secret`.
                           properties:
                             name:
                               description: The name.
@@ -4740,6 +5986,31 @@ spec:
                               type: string
                           required:
                           - name
+                          type: object
+                        serviceAccountToken:
+                          description: The token to exchange, or to send as the client's assertion.
+                          nullable: true
+                          properties:
+                            audience:
+                              description: The audience of the token. It cannot be one that the API server accepts.
+                              type: string
+                            serviceAccount:
+                              description: The ServiceAccount. It cannot be the host's own.
+                              properties:
+                                name:
+                                  description: The name.
+                                  type: string
+                                namespace:
+                                  description: |-
+                                    The namespace. Defaults to the Configurator's namespace. Required in a ClusterConfigurator. `SameAsObject` means the namespace of
+                                    each watched object.
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                          required:
+                          - audience
+                          - serviceAccount
                           type: object
                         tokenUrl:
                           description: The URL that issues tokens. `capabilities.http` must allow `POST` to its host.
@@ -4774,6 +6045,15 @@ spec:
                       required:
                       - requests
                       type: object
+                    secretResponseFields:
+                      description: |-
+                        The paths of the fields in which responses hold secrets, such as `.password`. The host keeps their values out of logs, statuses and
+                        recordings. They add to those that the host knows for Vault and the secret managers of AWS, Google and Azure. `[]` drops those.
+                      items:
+                        type: string
+                      maxItems: 16
+                      nullable: true
+                      type: array
                     serviceAccountToken:
                       description: A bearer token of a ServiceAccount.
                       nullable: true
@@ -4788,9 +6068,9 @@ spec:
                               description: The name.
                               type: string
                             namespace:
-                              description: >-
-                                The namespace. Defaults to the Configurator's namespace. Required in a
-                                ClusterConfigurator.
+                              description: |-
+                                The namespace. Defaults to the Configurator's namespace. Required in a ClusterConfigurator. `SameAsObject` means the namespace of
+                                each watched object.
                               type: string
                           required:
                           - name
@@ -4803,6 +6083,63 @@ spec:
                       description: A signature of each request, with AWS Signature Version 4.
                       nullable: true
                       properties:
+                        assumeRole:
+                          description: >-
+                            A role that the host assumes with the keys of `secret` or `webIdentity`, as in
+                            another account.
+                          nullable: true
+                          properties:
+                            ca:
+                              description: >-
+                                The only authorities to trust for `stsUrl`. Defaults to the endpoint's for the
+                                same host and port, and else to the system's.
+                              nullable: true
+                              properties:
+                                key:
+                                  description: The key in the Secret. Defaults to `ca.crt`.
+                                  nullable: true
+                                  type: string
+                                pem:
+                                  description: The certificates in PEM. Set either this or `secret`.
+                                  nullable: true
+                                  type: string
+                                secret:
+                                  description: The Secret with the certificates in PEM.
+                                  nullable: true
+                                  properties:
+                                    name:
+                                      description: The name.
+                                      minLength: 1
+                                      type: string
+                                    namespace:
+                                      description: >-
+                                        The namespace. Defaults to the Configurator's namespace. Required in a
+                                        ClusterConfigurator.
+                                      type: string
+                                  required:
+                                  - name
+                                  type: object
+                              type: object
+                            externalId:
+                              description: The external ID that the role's trust policy demands.
+                              nullable: true
+                              type: string
+                            region:
+                              description: The region of the Security Token Service. Defaults to `sigv4.region`.
+                              nullable: true
+                              type: string
+                            roleArn:
+                              description: The ARN of the role.
+                              type: string
+                            stsUrl:
+                              description: >-
+                                Its URL. `capabilities.http` must allow `POST` to its host. Defaults to that of
+                                AWS in `region`.
+                              nullable: true
+                              type: string
+                          required:
+                          - roleArn
+                          type: object
                         region:
                           description: The region, such as `eu-west-1`. Required without `fromObject.region`.
                           type: string
@@ -4868,7 +6205,10 @@ spec:
                                   type: object
                               type: object
                             roleArn:
-                              description: The ARN of the role.
+                              description: >-
+                                The ARN of the role. Defaults to the ServiceAccount's annotation
+                                `eks.amazonaws.com/role-arn`.
+                              nullable: true
                               type: string
                             serviceAccount:
                               description: The ServiceAccount. It cannot be the host's own.
@@ -4877,9 +6217,9 @@ spec:
                                   description: The name.
                                   type: string
                                 namespace:
-                                  description: >-
-                                    The namespace. Defaults to the Configurator's namespace. Required in a
-                                    ClusterConfigurator.
+                                  description: |-
+                                    The namespace. Defaults to the Configurator's namespace. Required in a ClusterConfigurator. `SameAsObject` means the namespace of
+                                    each watched object.
                                   type: string
                               required:
                               - name
@@ -4891,7 +6231,6 @@ spec:
                               nullable: true
                               type: string
                           required:
-                          - roleArn
                           - serviceAccount
                           type: object
                       required:
@@ -4902,6 +6241,69 @@ spec:
                         The base URL. A handler cannot leave its path. `capabilities.http` must allow
                         its host. Set either this or `fromObject.url`.
                       type: string
+                    vault:
+                      description: A login to Vault.
+                      nullable: true
+                      properties:
+                        audience:
+                          description: The audience of its token. Defaults to `vault`.
+                          nullable: true
+                          type: string
+                        method:
+                          description: An auth method of Vault.
+                          enum:
+                          - kubernetes
+                          - jwt
+                          - approle
+                          nullable: true
+                          type: string
+                        mount:
+                          description: The path at which the method is enabled. Defaults to its name.
+                          nullable: true
+                          type: string
+                        namespace:
+                          description: Vault's namespace in which the method is enabled.
+                          nullable: true
+                          type: string
+                        role:
+                          description: >-
+                            The role, except for `approle`. Defaults to the ServiceAccount's annotation
+                            `vault.hashicorp.com/role`.
+                          nullable: true
+                          type: string
+                        secret:
+                          description: >-
+                            The Secret with `role_id` and `secret_id` for `approle`, or with a token in
+                            `jwt` instead of `serviceAccount`.
+                          properties:
+                            name:
+                              description: The name.
+                              minLength: 1
+                              type: string
+                            namespace:
+                              description: >-
+                                The namespace. Defaults to the Configurator's namespace. Required in a
+                                ClusterConfigurator.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        serviceAccount:
+                          description: The ServiceAccount for `kubernetes` and `jwt`.
+                          nullable: true
+                          properties:
+                            name:
+                              description: The name.
+                              type: string
+                            namespace:
+                              description: |-
+                                The namespace. Defaults to the Configurator's namespace. Required in a ClusterConfigurator. `SameAsObject` means the namespace of
+                                each watched object.
+                              type: string
+                          required:
+                          - name
+                          type: object
+                      type: object
                   required:
                   - name
                   type: object
@@ -7397,6 +8799,14 @@ spec:
                               maximum: 4294967295.0
                               minimum: 0.0
                               type: integer
+                            recurring:
+                              description: >-
+                                The number of ready objects whose handlers ask for another run, and may always
+                                do so.
+                              format: int64
+                              maximum: 4294967295.0
+                              minimum: 0.0
+                              type: integer
                             shards:
                               description: The shards whose objects the host has counted.
                               items:
@@ -7921,7 +9331,9 @@ spec:
                     description: The revision that it replaces.
                     type: string
                   heldStep:
-                    description: The number of the step that waits for its own approval.
+                    description: >-
+                      The number of the step that waits for its own approval. The number after the
+                      last step stands for the promotion.
                     format: int64
                     maximum: 255.0
                     minimum: 0.0
@@ -7950,6 +9362,22 @@ spec:
                       broken:
                         default: 0
                         description: The number of objects that fail alike on both revisions.
+                        format: int64
+                        maximum: 4294967295.0
+                        minimum: 0.0
+                        type: integer
+                      busy:
+                        description: >-
+                          The number of objects whose plan ends early on the revision that they run, as
+                          that of a machine in an active phase does.
+                        format: int64
+                        maximum: 4294967295.0
+                        minimum: 0.0
+                        type: integer
+                      deferred:
+                        description: >-
+                          The number of objects whose upgrade goes on at a time that no plan can tell.
+                          Each step then waits for an approval.
                         format: int64
                         maximum: 4294967295.0
                         minimum: 0.0

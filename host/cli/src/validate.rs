@@ -22,6 +22,8 @@ use configurator_host::internal::configurator::reconciler::{
 use configurator_host::internal::declaration::{self, FlowSet};
 use configurator_host::internal::testplane::TestKind;
 use configurator_modules::{ModuleDirectory, ModulePolicies, ModuleSource as _};
+use configurator_resource::EndpointSpec;
+use serde_json::Value;
 
 use self::api::ScratchApi;
 pub use self::rules::check;
@@ -100,6 +102,26 @@ fn print_expansions(files: &[PathBuf]) -> anyhow::Result<ExitCode> {
     anyhow::ensure!(!manifests.is_empty(), "these files contain no Configurator");
     for Manifest { mut object, .. } in manifests {
         configurator_resource::short_form::expand(&mut object).map_err(anyhow::Error::msg)?;
+        let endpoints = object
+            .pointer_mut("/spec/endpoints")
+            .and_then(Value::as_array_mut);
+        for endpoint in endpoints
+            .into_iter()
+            .flatten()
+            .filter_map(Value::as_object_mut)
+        {
+            let spec: EndpointSpec = serde_json::from_value(endpoint.clone().into())?;
+            for expanded in spec
+                .expanded_logins()
+                .filter(|it| !it.url_fields.is_empty())
+            {
+                let field = expanded.field;
+                let login = (expanded.login)
+                    .map_err(|(name, problem)| anyhow::anyhow!("{field}.{name}: {problem}"))?;
+                endpoint.remove(field);
+                endpoint.insert("login".to_owned(), serde_json::to_value(login)?);
+            }
+        }
         let document = [Serialized::verbatim("---\n"), Serialized::yaml(&object)?];
         crate::output::data(&Serialized::join(document, ""));
     }

@@ -1,10 +1,12 @@
 //! Named HTTP endpoints. A handler addresses one as `endpoint://NAME/PATH`, and the host adds the base URL and the credentials.
 
 mod consent;
+pub mod exchange;
 mod from_object;
 pub(crate) mod link;
 pub mod login;
 mod rate_limit;
+pub mod secret_fields;
 mod signed_url;
 
 use std::sync::Arc;
@@ -56,8 +58,12 @@ pub struct Endpoint {
     pub ca: Option<CaSource>,
     /// The credential that the host sends in a header.
     pub login: Option<Login>,
+    /// Further headers with credentials.
+    pub headers: Vec<SecretHeader>,
     /// The Secret with `tls.crt` and `tls.key`.
     pub client_certificate: Option<ObjectRef>,
+    /// The paths of the secrets in a successful response.
+    pub secret_fields: Vec<String>,
     /// The rate at which the host may send requests.
     pub rate_limit: Option<RateLimit>,
     /// True if the server is declared to honor idempotency keys.
@@ -77,26 +83,28 @@ pub enum CaSource {
     Secret(ObjectRef, String),
 }
 
+/// A header with a value from a Secret.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct SecretHeader {
+    /// The name of the header, in lower case.
+    pub name: String,
+    /// The text before the value.
+    pub prefix: String,
+    /// The Secret.
+    pub secret: ObjectRef,
+    /// The key of the value.
+    pub key: String,
+}
+
 /// A credential in a header.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Login {
     /// A header with a value from a Secret.
-    Header {
-        /// The name of the header, in lower case.
-        name: String,
-        /// The text before the value.
-        prefix: String,
-        /// The Secret.
-        secret: ObjectRef,
-        /// The key of the value.
-        key: String,
-    },
+    Header(SecretHeader),
     /// Basic authentication, with `username` and `password` from this Secret.
     Basic(ObjectRef),
-    /// An access token for client credentials.
-    OAuth2(login::OAuth2),
-    /// A token of a ServiceAccount.
-    ServiceAccountToken(login::AccountToken),
+    /// A token that the host obtains.
+    Exchange(Box<exchange::Exchange>),
     /// A signature of each request.
     SigV4(login::SigV4),
 }
@@ -104,20 +112,22 @@ pub enum Login {
 impl Endpoint {
     /// Returns the Secrets that the host reads for the endpoint. A Secret may occur several times.
     pub fn secrets(&self) -> impl Iterator<Item = &ObjectRef> {
-        let ca = match &self.ca {
+        let authorities = self
+            .token_servers()
+            .map(|server| &server.ca)
+            .chain([&self.ca]);
+        let authorities = authorities.filter_map(|ca| match ca {
             Some(CaSource::Secret(secret, _)) => Some(secret),
             Some(CaSource::Pem(_)) | None => None,
-        };
-        let login = self.login.as_ref().and_then(Login::secret);
-        [
-            ca,
-            login,
-            self.token_ca_secret(),
-            self.client_certificate.as_ref(),
-        ]
-        .into_iter()
-        .flatten()
-        .filter(|secret| !secret.name.is_empty())
+        });
+        (self.credentials().chain(authorities)).filter(|secret| !secret.name.is_empty())
+    }
+
+    /// Returns the Secrets with credentials. One that an object has yet to name is empty.
+    pub fn credentials(&self) -> impl Iterator<Item = &ObjectRef> {
+        let login = self.login.as_ref().and_then(Login::secret).into_iter();
+        let headers = self.headers.iter().map(|header| &header.secret);
+        login.chain(headers).chain(&self.client_certificate)
     }
 
     /// Checks that the rules of a policy allow reading the endpoint's Secrets, and requesting its ServiceAccount token.
@@ -131,16 +141,26 @@ impl Endpoint {
             .try_for_each(|secret| rules.check_reference("secrets", secret))
     }
 
+    /// Returns whether the login sets a header.
+    #[must_use]
+    pub fn is_login_header(&self, header: &str) -> bool {
+        let own = match &self.login {
+            None => return false,
+            Some(Login::SigV4(_)) => {
+                return signed_url::RESERVED_HEADERS.contains(&&*normalized(header));
+            }
+            Some(Login::Header(own)) => Some(&*own.name),
+            Some(Login::Exchange(login)) => login.header.as_deref(),
+            Some(Login::Basic(_)) => None,
+        };
+        normalized(header) == normalized(own.unwrap_or("authorization"))
+    }
+
     fn reserves(&self, header: &str, value: &str) -> bool {
         let header = normalized(header);
-        let is_credential = match &self.login {
-            Some(Login::Header { name, .. }) => {
-                header == "authorization" || header == normalized(name)
-            }
-            Some(Login::SigV4(_)) => signed_url::RESERVED_HEADERS.contains(&&*header),
-            Some(_) => header == "authorization",
-            None => false,
-        };
+        let is_credential = self.is_login_header(&header)
+            || header == "authorization" && self.login.is_some()
+            || self.headers.iter().any(|it| header == normalized(&it.name));
         // Byte ranges would return an echoed credential in pieces. Some APIs use other ranges for paging.
         let is_byte_range = header.ends_with("range")
             && header != "content-range"
@@ -181,7 +201,7 @@ impl EndpointCall {
         };
         if endpoint.from_object.is_some() {
             return Err(format!(
-                "the endpoint {name} has `fromObject`, so only the run of an object can use it"
+                "the endpoint {name} has `fromObject` or `SameAsObject`, so only the run of an object can use it"
             ));
         }
         // The client would drop a fragment, and so address something else.
@@ -300,12 +320,12 @@ mod tests {
             configurator: key.clone(),
             name: "api".into(),
             url: "https://api.example/v1/".into(),
-            login: Some(Login::Header {
+            login: Some(Login::Header(SecretHeader {
                 name: "x-key".into(),
                 prefix: String::new(),
                 secret: key,
                 key: "token".into(),
-            }),
+            })),
             ..Endpoint::default()
         };
         Capabilities {

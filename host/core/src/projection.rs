@@ -79,6 +79,12 @@ impl Projection {
         self.configured().map(|path| select(path, object)).collect()
     }
 
+    /// Calls `change` with each value at the configured paths.
+    pub fn visit(&self, object: &mut Value, mut change: impl FnMut(&mut Value)) {
+        self.configured()
+            .for_each(|path| visit(path, object, &mut change));
+    }
+
     /// Returns whether each configured path starts with this field.
     pub(crate) fn is_within(&self, field: &str) -> bool {
         self.configured()
@@ -102,7 +108,7 @@ impl Projection {
 
     /// Replaces the values at the configured paths with null.
     pub(crate) fn erase(&self, object: &mut Value) {
-        self.configured().for_each(|path| erase(path, object));
+        self.visit(object, |value| drop(value.take()));
     }
 
     /// Also keeps `metadata.generation`.
@@ -171,9 +177,9 @@ fn first<'v>(path: &[Segment], value: &'v Value) -> Option<&'v Value> {
     }
 }
 
-fn erase(path: &[Segment], value: &mut Value) {
+fn visit(path: &[Segment], value: &mut Value, change: &mut impl FnMut(&mut Value)) {
     let Some((segment, rest)) = path.split_first() else {
-        return drop(value.take());
+        return change(value);
     };
     let selected = match (segment, value) {
         (Segment::Field(name), value) => Vec::from_iter(value.get_mut(name)),
@@ -181,7 +187,9 @@ fn erase(path: &[Segment], value: &mut Value) {
         (Segment::Wildcard, Value::Object(fields)) => fields.values_mut().collect(),
         (Segment::Wildcard, value) => value.as_array_mut().into_iter().flatten().collect(),
     };
-    selected.into_iter().for_each(|value| erase(rest, value));
+    selected
+        .into_iter()
+        .for_each(|value| visit(rest, value, change));
 }
 
 fn select(path: &[Segment], value: &Value) -> Option<Value> {

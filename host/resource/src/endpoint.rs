@@ -1,12 +1,17 @@
 //! The named HTTP endpoints of a Configurator.
 
+pub(crate) mod expansion;
 pub(crate) mod login;
 pub(crate) mod rate_limit;
+pub(crate) mod steps;
+pub(crate) mod vendors;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use self::login::{OAuth2Spec, ServiceAccountTokenSpec, SigV4Spec};
+use self::steps::LoginSpec;
+use self::vendors::{AzureSpec, GitHubAppSpec, GoogleSpec, VaultSpec};
 use crate::module::SecretReference;
 
 /// An HTTP server whose credentials the host adds.
@@ -24,13 +29,17 @@ pub struct EndpointSpec {
     /// The only certificate authorities to trust. Defaults to those of the system.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ca: Option<EndpointCaSpec>,
-    /// A header with a value from a Secret. Set at most one of `header`, `basicAuth`, `oauth2`, `serviceAccountToken` and `sigv4`.
+    /// A header with a value from a Secret. An endpoint has either this or one of the logins.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub header: Option<EndpointHeaderSpec>,
+    /// Further headers with values from Secrets. They may stand beside a login.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 8))]
+    pub headers: Vec<EndpointHeaderSpec>,
     /// A basic login from the keys `username` and `password` of a Secret.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub basic_auth: Option<EndpointSecretSpec>,
-    /// A bearer token that the host obtains with the client credentials of OAuth 2.
+    /// A bearer token that the host obtains from a server of OAuth 2.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub oauth2: Option<OAuth2Spec>,
     /// A bearer token of a ServiceAccount.
@@ -39,6 +48,26 @@ pub struct EndpointSpec {
     /// A signature of each request, with AWS Signature Version 4.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sigv4: Option<SigV4Spec>,
+    /// A login to Azure.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub azure: Option<AzureSpec>,
+    /// A login to Google Cloud.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub google: Option<GoogleSpec>,
+    /// A login to Vault.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub vault: Option<VaultSpec>,
+    /// A login as a GitHub App.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub github_app: Option<GitHubAppSpec>,
+    /// Any other login that exchanges a credential for a token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub login: Option<LoginSpec>,
+    /// The paths of the fields in which responses hold secrets, such as `.password`. The host keeps their values out of logs, statuses and
+    /// recordings. They add to those that the host knows for Vault and the secret managers of AWS, Google and Azure. `[]` drops those.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 16))]
+    pub secret_response_fields: Option<Vec<String>>,
     /// A client certificate from the keys `tls.crt` and `tls.key` of a Secret.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub client_certificate: Option<EndpointSecretSpec>,

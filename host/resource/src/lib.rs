@@ -51,11 +51,16 @@ pub use self::cluster::{ClusterConfigurator, ClusterConfiguratorSpec};
 pub use self::definitions::definitions;
 pub use self::definitions::each_definition;
 pub use self::deletion::{DeletionBySpec, DeletionSpec, SetsDeletionSpec};
+pub use self::endpoint::expansion::{ExpandedLogin, LoginProblem};
 pub use self::endpoint::login::{
-    ClientAuthentication, OAuth2Spec, ServiceAccountReference, ServiceAccountTokenSpec, SigV4Spec,
-    WebIdentitySpec,
+    AssumeRoleSpec, ClientAuthentication, OAuth2Grant, OAuth2Spec, PrivateKeyJwtSpec,
+    ServiceAccountReference, ServiceAccountTokenSpec, SigV4Spec, WebIdentitySpec,
 };
 pub use self::endpoint::rate_limit::EndpointRateLimitSpec;
+pub use self::endpoint::steps::{JwtAlgorithm, LoginSpec, LoginStepSpec, SignedJwtSpec};
+pub use self::endpoint::vendors::{
+    AzureSpec, GitHubAppSpec, GkeSpec, GoogleSpec, VaultMethod, VaultSpec,
+};
 pub use self::endpoint::{
     EndpointCaSpec, EndpointHeaderSpec, EndpointSecretSpec, EndpointSpec, FromObjectSpec,
     IdempotencyKeysSpec,

@@ -1,10 +1,14 @@
 //! Validates `spec.endpoints`.
 
+mod exchange;
 mod login;
+mod secret_fields;
 
 use std::sync::Arc;
 
-use configurator_core::endpoint::{CaSource, Endpoint, Login, check_base_url, is_reserved_header};
+use configurator_core::endpoint::{
+    CaSource, Endpoint, SecretHeader, check_base_url, is_reserved_header,
+};
 use configurator_core::partition::is_namespace;
 use configurator_core::request::ObjectRef;
 use configurator_resource::{
@@ -12,6 +16,8 @@ use configurator_resource::{
 };
 use http::{HeaderName, Uri};
 
+#[cfg(test)]
+pub(crate) use self::login::tests::login_of;
 use super::{DeclarationError, invalid_field, namespace};
 
 /// Validates the endpoints of the Configurator `owner`.
@@ -58,7 +64,9 @@ fn endpoint(spec: &EndpointSpec, owner: &ObjectRef) -> Result<Endpoint, Declarat
     }
     let login = login::check(spec, owner)?;
     let certificate = spec.client_certificate.as_ref();
-    Ok(Endpoint {
+    let mut endpoint = Endpoint {
+        headers: Vec::new(),
+        secret_fields: secret_fields::check(spec)?,
         configurator: owner.clone(),
         name: spec.name.clone(),
         url: spec.url.clone(),
@@ -75,7 +83,20 @@ fn endpoint(spec: &EndpointSpec, owner: &ObjectRef) -> Result<Endpoint, Declarat
         client_certificate: certificate
             .map(|spec| secret("clientCertificate", &spec.secret, owner))
             .transpose()?,
-    })
+    };
+    for (index, spec) in spec.headers.iter().enumerate() {
+        let field = format!("headers[{index}]");
+        let header = header(&field, spec, owner)?;
+        let is_taken = endpoint.is_login_header(&header.name)
+            || endpoint
+                .headers
+                .iter()
+                .any(|other| other.name == header.name);
+        let problem = "is a header that the endpoint already sets; name another one";
+        login::require(!is_taken, &format!("{field}.name"), problem)?;
+        endpoint.headers.push(header);
+    }
+    Ok(endpoint)
 }
 
 fn check_url(url: &str, needs_tls: bool) -> Result<(), DeclarationError> {
@@ -97,12 +118,9 @@ fn check_url(url: &str, needs_tls: bool) -> Result<(), DeclarationError> {
     Ok(())
 }
 
-fn header(spec: &EndpointHeaderSpec, owner: &ObjectRef) -> Result<Login, DeclarationError> {
-    let name = spec
-        .name
-        .as_deref()
-        .unwrap_or("authorization")
-        .to_ascii_lowercase();
+/// Returns the name of a header for a credential, in lower case.
+fn header_name(field: &str, name: &str) -> Result<String, DeclarationError> {
+    let name = name.to_ascii_lowercase();
     if name.parse::<HeaderName>().is_err()
         || is_reserved_header(&name)
         || matches!(
@@ -111,12 +129,22 @@ fn header(spec: &EndpointHeaderSpec, owner: &ObjectRef) -> Result<Login, Declara
         )
     {
         return Err(invalid_field(
-            "header.name",
+            field,
             &format!(
                 "{name:?} cannot carry a credential; use a header such as Authorization or X-Api-Key"
             ),
         ));
     }
+    Ok(name)
+}
+
+fn header(
+    field: &str,
+    spec: &EndpointHeaderSpec,
+    owner: &ObjectRef,
+) -> Result<SecretHeader, DeclarationError> {
+    let name = spec.name.as_deref().unwrap_or("authorization");
+    let name = header_name(&format!("{field}.name"), name)?;
     let mut prefix = spec.prefix.clone().unwrap_or_default();
     // YAML drops the space after a scheme without quotes.
     match (&*prefix.to_ascii_lowercase(), &*name) {
@@ -125,14 +153,14 @@ fn header(spec: &EndpointHeaderSpec, owner: &ObjectRef) -> Result<Login, Declara
     }
     if prefix.contains(char::is_control) {
         return Err(invalid_field(
-            "header.prefix",
+            &format!("{field}.prefix"),
             "must not contain control characters",
         ));
     }
-    Ok(Login::Header {
+    Ok(SecretHeader {
         name,
         prefix,
-        secret: secret("header", &spec.secret, owner)?,
+        secret: secret(field, &spec.secret, owner)?,
         key: spec.key.as_deref().unwrap_or("token").to_owned(),
     })
 }
@@ -195,7 +223,15 @@ fn object(
             "must name a namespace in a ClusterConfigurator",
         ));
     }
-    // The name becomes part of a URL, and must mean the same there as in the policy.
+    check_name(field, name)?;
+    Ok(ObjectRef {
+        namespace: declared.clone(),
+        name: name.to_owned(),
+    })
+}
+
+/// The name becomes part of a URL, and must mean the same there as in the policy.
+fn check_name(field: &str, name: &str) -> Result<(), DeclarationError> {
     let is_label = |label: &str| {
         !label.is_empty()
             && label
@@ -208,10 +244,7 @@ fn object(
             "must consist of lower-case letters, digits, - and inner dots",
         ));
     }
-    Ok(ObjectRef {
-        namespace: declared.clone(),
-        name: name.to_owned(),
-    })
+    Ok(())
 }
 
 #[cfg(test)]
@@ -234,7 +267,7 @@ mod tests {
             let spec = serde_json::from_value(json!({"prefix": written, "secret": {"name": "s"}}))
                 .unwrap();
             assert!(
-                matches!(header(&spec, &owner), Ok(Login::Header { prefix, .. }) if prefix == sent)
+                matches!(header("header", &spec, &owner), Ok(SecretHeader { prefix, .. }) if prefix == sent)
             );
         }
     }
@@ -256,6 +289,15 @@ mod tests {
             ("url", json!({"url": "https://[::1]:0"})),
             ("basicAuth", json!({"basicAuth": {"secret": {"name": "s"}}})),
             ("header.name", json!({"header": {"name": "Host"}})),
+            (
+                "headers[0].name",
+                json!({"headers": [{"secret": {"name": "s"}}]}),
+            ),
+            ("headers[].secret", json!({"headers": [{"name": "X-Key"}]})),
+            (
+                "secretResponseFields",
+                json!({"secretResponseFields": ["data["]}),
+            ),
             ("header.prefix", json!({"header": {"prefix": "a\n"}})),
             (
                 "header.secret.namespace",

@@ -24,12 +24,19 @@ pub(super) fn check(
         ca: parse("ca", paths.ca)?,
         ca_secret: parse("caSecret", paths.ca_secret)?,
         region: parse("region", paths.region)?,
+        account: endpoint
+            .token_account()
+            .is_some_and(|it| it.namespace.is_empty()),
     };
     let lacks_region =
         matches!(&endpoint.login, Some(Login::SigV4(login)) if login.region.is_empty());
     for (name, field, gap) in [
         ("url", &fields.url, spec.url.is_empty().then_some("url")),
-        ("secret", &fields.secret, missing_secret(&endpoint)),
+        (
+            "secret",
+            &fields.secret,
+            missing_secret(&endpoint).as_deref(),
+        ),
         (
             "region",
             &fields.region,
@@ -60,15 +67,10 @@ pub(super) fn check(
             "must use https, because `fromObject` has `ca` or `caSecret`",
         ));
     }
-    if (has_ca || fields.url.is_some())
-        && endpoint
-            .login
-            .as_ref()
-            .is_some_and(Login::needs_fixed_server)
-    {
+    if (has_ca || fields.url.is_some()) && endpoint.has_session() {
         return Err(invalid_field(
             "fromObject",
-            "cannot have `url`, `ca` or `caSecret` with `oauth2`, `serviceAccountToken` or `webIdentity`, whose tokens go only to a server that the Configurator fixes",
+            "cannot have `url`, `ca` or `caSecret` with a login that obtains tokens, because those go only to a server that the Configurator fixes",
         ));
     }
     endpoint.from_object = (fields != ObjectFields::default()).then_some(fields);
@@ -76,19 +78,23 @@ pub(super) fn check(
 }
 
 /// Returns the field of the first credential that names no Secret.
-fn missing_secret(endpoint: &Endpoint) -> Option<&'static str> {
+fn missing_secret(endpoint: &Endpoint) -> Option<String> {
     let login = endpoint.login.as_ref();
     let field = match login {
-        Some(Login::Header { .. }) => "header.secret",
-        Some(Login::OAuth2(_)) => "oauth2.secret",
-        Some(Login::SigV4(_)) => "sigv4.secret",
-        _ => "basicAuth.secret",
+        Some(Login::Header(_)) => "header",
+        Some(Login::Exchange(login)) => login.field,
+        Some(Login::SigV4(_)) => "sigv4",
+        _ => "basicAuth",
     };
-    let certificate = endpoint.client_certificate.as_ref();
+    let headers = endpoint
+        .headers
+        .iter()
+        .map(|it| ("headers[]", Some(&it.secret)));
     [
         (field, login.and_then(Login::secret)),
-        ("clientCertificate.secret", certificate),
+        ("clientCertificate", endpoint.client_certificate.as_ref()),
     ]
     .into_iter()
-    .find_map(|(field, secret)| secret?.name.is_empty().then_some(field))
+    .chain(headers)
+    .find_map(|(field, secret)| secret?.name.is_empty().then(|| format!("{field}.secret")))
 }

@@ -551,11 +551,13 @@ impl Permissions {
 
     /// Grants read access to the Secrets of a Configurator's endpoints, and the tokens of their ServiceAccounts.
     pub fn grant_endpoints(&mut self, configurator: &Configurator) {
-        let endpoints = configurator.capabilities.endpoints.iter();
-        for account in endpoints.filter_map(|endpoint| endpoint.token_account()) {
-            let scope = Scope::Namespace(account.namespace.clone());
-            let resource = "serviceaccounts/token";
-            self.grant(&scope, "", resource, &[&account.name], &["create"]);
+        for endpoint in &configurator.capabilities.endpoints {
+            if let Some(account) = endpoint
+                .token_account()
+                .filter(|_| !endpoint.has_object_account())
+            {
+                self.grant_account(&Scope::Namespace(account.namespace.clone()), endpoint);
+            }
         }
         for secret in configurator
             .capabilities
@@ -568,8 +570,29 @@ impl Permissions {
         }
     }
 
-    /// Grants read access to the Secrets that watched objects may name for endpoints.
+    fn grant_account(&mut self, scope: &Scope, endpoint: &configurator_core::endpoint::Endpoint) {
+        if let Some(account) = endpoint.token_account() {
+            self.grant(
+                scope,
+                "",
+                "serviceaccounts/token",
+                &[&account.name],
+                &["create"],
+            );
+        }
+        if let Some(account) = endpoint.read_account() {
+            self.grant(scope, "", "serviceaccounts", &[&account.name], &["get"]);
+        }
+    }
+
+    /// Grants the Secrets that watched objects may name for endpoints, and the ServiceAccounts in their namespaces.
     pub fn grant_object_secrets(&mut self, configurator: &Configurator, watched: &WatchedResource) {
+        let endpoints = configurator.capabilities.endpoints.iter();
+        for endpoint in endpoints.filter(|it| watched.is_namespaced && it.has_object_account()) {
+            for scope in watched_scopes(configurator, watched) {
+                self.grant_account(&scope, endpoint);
+            }
+        }
         if watched.is_namespaced
             && configurator
                 .capabilities

@@ -394,7 +394,7 @@ fn has_secret_names(replacer: &Replacer, calls: &mut [RecordedCall]) -> bool {
     })
 }
 
-const fn name_of(part: Part<'_>) -> Option<&str> {
+fn name_of(part: Part<'_>) -> Option<&str> {
     match part {
         Part::Name(name) => Some(name),
         Part::Document(_)
@@ -404,6 +404,7 @@ const fn name_of(part: Part<'_>) -> Option<&str> {
         | Part::Output(_)
         | Part::Stdin(_)
         | Part::Text(_)
+        | Part::SecretBody(..)
         | Part::Body(_) => None,
     }
 }

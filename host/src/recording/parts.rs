@@ -5,6 +5,7 @@ use std::slice;
 use configurator_cluster::objects::text;
 use configurator_core::desired::{Content, DesiredEntry, DesiredSet, PipelinePlan};
 use configurator_core::document::Document;
+use configurator_core::endpoint::secret_fields::SecretFields;
 use configurator_core::handler::{
     CallFault, Cause, Context, HandlerInput, HandlerOutput, HandlerState, Outcome, ResourceObject,
     WatchedObject,
@@ -35,6 +36,8 @@ pub enum Part<'p> {
     Stdin(&'p mut Vec<u8>),
     /// An HTTP body.
     Body(&'p mut Vec<u8>),
+    /// An HTTP body with secrets at known places.
+    SecretBody(SecretFields, &'p mut Vec<u8>),
     /// A name that a module chose, and later uses for lookups.
     Name(&'p str),
 }
@@ -154,8 +157,12 @@ fn of_result<'p>(result: &'p mut RequestResult, parts: &mut Vec<Part<'p>>) {
         body,
     }) = http_response
     {
+        let body = match SecretFields::of(headers) {
+            Some(fields) => Part::SecretBody(fields, body),
+            None => Part::Body(body),
+        };
         parts.extend(headers.iter_mut().map(|(_, value)| Part::Text(value)));
-        parts.push(Part::Body(body));
+        parts.push(body);
     }
 }
 

@@ -14,8 +14,8 @@ use sha2::Sha256;
 
 use super::parts::Part;
 use crate::telemetry::redaction::{
-    Finder, MIN_LENGTH, base64_encodings, encodings, inner_secrets, is_encoded, is_padding,
-    noted_secrets, parse_embedded_json, trimmed,
+    Finder, MIN_LENGTH, base64_encodings, decoded_text, encodings, inner_secrets, is_encoded,
+    is_padding, noted_secrets, parse_embedded_json, trimmed,
 };
 
 /// The annotation in which `kubectl apply` stores a copy of the object.
@@ -86,6 +86,17 @@ impl Placeholders {
         match part {
             Part::SecretResponse(response) => self.learn_responses([&**response]),
             Part::Secret(value) => self.collect(&value.to_value()),
+            Part::SecretBody(fields, body) => {
+                fields.visit(body, |value| {
+                    for_each_leaf(
+                        value,
+                        &mut |leaf| match leaf.as_str().and_then(decoded_text) {
+                            Some(text) => self.collect(&text.into()),
+                            None => self.collect(leaf),
+                        },
+                    );
+                });
+            }
             Part::KubernetesSecret(document) => match document.to_value() {
                 Value::Object(fields) => self.collect_data(&fields),
                 Value::Array(patch) => {
@@ -387,6 +398,14 @@ impl Placeholders {
     }
 }
 
+fn for_each_leaf(value: &mut Value, visit: &mut impl FnMut(&mut Value)) {
+    match value {
+        Value::Array(items) => items.iter_mut().for_each(|it| for_each_leaf(it, visit)),
+        Value::Object(fields) => fields.values_mut().for_each(|it| for_each_leaf(it, visit)),
+        leaf => visit(leaf),
+    }
+}
+
 /// Replaces secrets with placeholders, once all secrets are known.
 pub struct Replacer {
     placeholders: Placeholders,
@@ -445,6 +464,21 @@ impl Replacer {
             }
             Part::Body(body) => {
                 *body = self.replace_bytes(body);
+                Ok(())
+            }
+            Part::SecretBody(fields, body) => {
+                let replaced = fields.visit(body, |value| {
+                    for_each_leaf(
+                        value,
+                        &mut |leaf| match leaf.as_str().and_then(decoded_text) {
+                            Some(text) => {
+                                *leaf = STANDARD.encode(placeholders.placeholder_for(&text)).into()
+                            }
+                            None => placeholders.replace_all(leaf),
+                        },
+                    );
+                });
+                *body = self.replace_bytes(&replaced);
                 Ok(())
             }
             Part::Name(_) => Ok(()),

@@ -5,6 +5,7 @@ mod commands;
 mod differences;
 mod echoes;
 mod encodings;
+mod fetched;
 mod finder;
 mod gate;
 mod jobs;
@@ -26,8 +27,8 @@ pub(crate) use self::answers::{
     credentials_in_response, credentials_in_text, may_issue_credentials,
 };
 pub(crate) use self::differences::differences;
-pub(crate) use self::encodings::parse_embedded_json;
 pub(crate) use self::encodings::{base64_encodings, encodings, is_encoded, is_padding, trimmed};
+pub(crate) use self::encodings::{decoded_text, parse_embedded_json};
 pub(crate) use self::finder::Finder;
 pub(crate) use self::gate::{Redact, Redacted};
 use self::matcher::{CUT, Matcher, SHORT_TEXT};

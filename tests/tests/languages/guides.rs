@@ -65,6 +65,11 @@ fn endpoints() -> Result<()> {
 }
 
 #[test]
+fn logins() -> Result<()> {
+    check_guide("logins")
+}
+
+#[test]
 fn charts() -> Result<()> {
     check_guide("charts")
 }

@@ -6,7 +6,9 @@ use std::process::Command;
 use serde::Deserialize;
 
 use crate::node;
-use crate::prerequisites::{CHROMIUM, CURL, GIT, GO, JAVA, MAVEN, NODE, PROMETHEUS, PYTHON, Tool};
+use crate::prerequisites::{
+    CHROMIUM, CURL, GIT, GO, JAVA, MAVEN, NODE, OPENSSL, PROMETHEUS, PYTHON, Tool,
+};
 
 /// A set of tests. Each tier includes the tiers before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -51,6 +53,7 @@ pub enum Need {
     Charts,
     Postgres,
     Node,
+    Vendors,
 }
 
 impl Need {
@@ -73,6 +76,7 @@ impl Need {
             | Self::Release
             | Self::Charts
             | Self::Postgres
+            | Self::Vendors
             | Self::Node => Tier::Full,
         }
     }
@@ -84,6 +88,9 @@ impl Need {
             Self::Charts => "CONFIGURATOR_TEST_CHARTS (see tests/tiers/README.md)",
             Self::Postgres => "PostgreSQL and SeaweedFS, which need micromamba",
             Self::Node => "a cluster with real Pods",
+            Self::Vendors => {
+                "the clients of cloud vendors, an OpenID provider and a server that plays AWS"
+            }
             Self::Linux => "Linux",
             Self::Mount => "permission to mount a file system",
             Self::Tools => "kubectl, Helm or other tools",
@@ -106,7 +113,8 @@ impl Need {
     pub fn tools(self) -> &'static [Tool] {
         match self {
             Self::Data | Self::Linux | Self::Mount | Self::Cpu | Self::Slow | Self::Charts => &[],
-            Self::Tools => &[CURL, GIT],
+            Self::Tools => &[CURL, GIT, OPENSSL],
+            Self::Vendors => &[NODE, PYTHON],
             Self::Servers | Self::Upstream | Self::ChartModule => &[GO],
             Self::Languages | Self::Examples | Self::Archive => &[GO, NODE, PYTHON],
             Self::Browser => &[CHROMIUM, NODE],

@@ -95,6 +95,9 @@ pub fn prepare(
     if needs.contains(&Need::Browser) {
         languages::install_npm_packages("browser", "tests/incidents")?;
     }
+    if needs.contains(&Need::Vendors) {
+        stages.run("vendors", languages::install_vendors)?;
+    }
     if needs.contains(&Need::Clients) {
         stages.run("clients", || {
             controlplane::build_clients()?;

@@ -1,22 +1,21 @@
 //! The request with which the host logs in for a named endpoint.
 
 use super::{AuthorizedOperation, ReadAccess};
+use crate::capability::host_of;
 use crate::request::{HttpRequest, Operation};
 
 impl AuthorizedOperation {
-    /// Returns a `POST` to the token server of this operation's endpoint, if it has one. The authorization of a request to the endpoint
-    /// covers that `POST`.
+    /// Authorizes a request to the host of the token server with this index. The authorization of a request to the endpoint covers each
+    /// `POST` there.
     #[must_use]
-    pub fn login_request(&self, headers: Vec<(String, String)>, body: Vec<u8>) -> Option<Self> {
+    pub fn login_request(&self, index: usize, request: HttpRequest) -> Option<Self> {
         let mut call = self.endpoint.clone()?;
-        call.url = call.endpoint.token_server()?.url.clone();
+        let server = call.endpoint.token_servers().nth(index)?;
+        (request.method == "POST" && host_of(&server.url)? == host_of(&request.url)?)
+            .then_some(())?;
+        call.url.clone_from(&request.url);
         Some(Self {
-            operation: Operation::Http(HttpRequest {
-                method: "POST".into(),
-                url: call.url.clone(),
-                headers,
-                body: Some(body),
-            }),
+            operation: Operation::Http(request),
             kubernetes: None,
             endpoint: Some(call),
             required_verb: None,

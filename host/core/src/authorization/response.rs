@@ -8,9 +8,13 @@ use crate::result::SinkResponse;
 
 impl AuthorizedOperation {
     /// Returns the response without the parts that the handler may not read. An unreadable object keeps its type, name, namespace, uid and
-    /// resource version. A secret keeps its name and version. A config store entry keeps its key and uid.
+    /// resource version. A secret keeps its name and version. A config store entry keeps its key and uid. The response of an
+    /// endpoint gets the mark of its [secret fields](crate::endpoint::secret_fields).
     #[must_use]
-    pub fn redact(&self, response: SinkResponse) -> SinkResponse {
+    pub fn redact(&self, mut response: SinkResponse) -> SinkResponse {
+        if let Some((call, http)) = self.endpoint().zip(response.http_response.as_mut()) {
+            call.endpoint.mark_secret_fields(http);
+        }
         let reduce = |index: usize, object: Document| match &self.readable {
             ReadAccess::All => object,
             ReadAccess::PerOperation(each) if each.get(index).copied().unwrap_or_default() => {

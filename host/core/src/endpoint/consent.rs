@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use super::from_object::{CA_KEY, check_url, has_certificate, origin};
-use super::{CaSource, Endpoint, Login};
+use super::{CaSource, Endpoint};
 use crate::request::ObjectRef;
 
 /// The annotation with the URLs that may receive a Secret's credentials.
@@ -47,13 +47,11 @@ impl Endpoint {
             return Ok(());
         };
         let ca = self.ca.as_ref().filter(|_| choice.ca);
-        let login = self.login.as_ref();
-        let credentials = login.and_then(Login::secret).into_iter();
-        for secret in credentials.chain(&self.client_certificate) {
+        for secret in self.credentials() {
             let facts = facts_of(secret);
             check_target(secret, facts, "base URL", &self.url)?;
-            if let Some(url) = login.and_then(Login::token_url) {
-                check_target(secret, facts, "token URL", url)?;
+            for server in self.token_servers() {
+                check_target(secret, facts, "token URL", &server.url)?;
             }
             if let Some(ca) = ca {
                 check_authority(secret, facts, ca)?;

@@ -30,6 +30,8 @@ pub struct ObjectFields {
     pub ca_secret: Option<FieldPath>,
     /// The region of a signature.
     pub region: Option<FieldPath>,
+    /// True if the login's ServiceAccount is in the object's namespace.
+    pub account: bool,
 }
 
 /// The parts of a complete endpoint that an object has chosen.
@@ -43,6 +45,8 @@ pub struct Choice {
     pub secret: bool,
     /// True if the object has chosen the authorities.
     pub ca: bool,
+    /// True if the login's ServiceAccount is that of the namespace.
+    pub account: bool,
 }
 
 /// The path of one field.
@@ -64,6 +68,12 @@ impl FieldPath {
         }
         let text = text.to_owned();
         Ok(Self { text, path })
+    }
+
+    /// Returns the field of a value.
+    #[must_use]
+    pub fn find<'v>(&self, value: &'v Value) -> Option<&'v Value> {
+        self.path.first(value)
     }
 
     /// Reads a field that may be absent, null or blank.
@@ -138,7 +148,16 @@ impl Endpoint {
             url: fields.url.is_some(),
             secret: fields.secret.is_some(),
             ca: ca.is_some(),
+            account: fields.account,
         });
+        if fields.account
+            && let Some(account) = endpoint.login.as_mut().and_then(Login::account_mut)
+        {
+            if !is_namespace(namespace) {
+                return Err("an object without a namespace has no ServiceAccount".to_owned());
+            }
+            namespace.clone_into(&mut account.namespace);
+        }
         endpoint.ca = ca.or(endpoint.ca);
         if let Some(field) = &fields.url {
             let needs_tls = endpoint.ca.is_some() || endpoint.client_certificate.is_some();
@@ -153,7 +172,11 @@ impl Endpoint {
         if let Some(field) = &fields.secret {
             let named = field.required(object, secret)?;
             let login = endpoint.login.as_mut().and_then(Login::secret_mut);
-            let all = login.into_iter().chain(&mut endpoint.client_certificate);
+            let headers = endpoint.headers.iter_mut().map(|header| &mut header.secret);
+            let all = login
+                .into_iter()
+                .chain(headers)
+                .chain(&mut endpoint.client_certificate);
             for unset in all.filter(|secret| secret.name.is_empty()) {
                 unset.clone_from(&named);
             }
@@ -302,6 +325,7 @@ mod tests {
                 ca: path(".ca"),
                 ca_secret: path(".caSecret"),
                 region: None,
+                account: false,
             }),
             ..Endpoint::default()
         }
@@ -364,6 +388,7 @@ mod tests {
                 region: region.into(),
                 service: "s3".into(),
                 keys,
+                role: None,
             }))
         };
         let mut endpoint = Endpoint {

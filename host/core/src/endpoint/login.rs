@@ -1,28 +1,16 @@
 //! The logins for which the host obtains a token, or signs each request.
 
-use std::collections::BTreeMap;
-
 use percent_encoding::percent_decode_str;
 
+use super::exchange::{Annotations, FirstCredential};
 use super::{CaSource, Endpoint, Login, MAX_DECODINGS, signed_url};
 use crate::capability::host_of;
+use crate::glob;
 use crate::request::{HttpRequest, ObjectRef};
 use crate::service_account::ServiceAccount;
 
-/// A login with the client credentials of OAuth 2.
-#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct OAuth2 {
-    /// The server that issues access tokens.
-    pub server: TokenServer,
-    /// The Secret with `client_id` and `client_secret`.
-    pub secret: ObjectRef,
-    /// The scopes to request.
-    pub scopes: Vec<String>,
-    /// Further parameters of the token request.
-    pub parameters: BTreeMap<String, String>,
-    /// True if the client authenticates in the body instead of a header.
-    pub authenticates_in_body: bool,
-}
+/// The annotation of a ServiceAccount with its role in AWS.
+pub const ROLE_ANNOTATION: &str = "eks.amazonaws.com/role-arn";
 
 /// A server that issues access tokens or temporary keys.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,10 +24,31 @@ pub struct TokenServer {
 /// A token of a ServiceAccount.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AccountToken {
-    /// The subject of the token.
+    /// The subject of the token. Its namespace is empty until an object [completes](super::ObjectFields::account) the endpoint.
     pub account: ServiceAccount,
     /// The only audience of the token.
     pub audience: String,
+    /// The names of the account's annotations that the login uses.
+    pub annotations: Vec<String>,
+}
+
+impl AccountToken {
+    /// Returns the value of an annotation, if it passes a check. The text says what passes.
+    pub(super) fn annotation<'a>(
+        &self,
+        annotations: &'a Annotations,
+        name: &str,
+        (is_valid, valid): (fn(&str) -> bool, &str),
+    ) -> Result<&'a str, String> {
+        let account = &self.account;
+        match annotations.get(name).map(|value| value.trim()) {
+            None => Err(format!("the {account} lacks the annotation {name}; add it")),
+            Some(value) if is_valid(value) => Ok(value),
+            Some(_) => Err(format!(
+                "the annotation {name} of the {account} must be {valid}"
+            )),
+        }
+    }
 }
 
 /// A login with AWS Signature Version 4.
@@ -51,6 +60,21 @@ pub struct SigV4 {
     pub service: String,
     /// The source of the keys.
     pub keys: AwsKeys,
+    /// A role that the host assumes with those keys.
+    pub role: Option<Box<AssumedRole>>,
+}
+
+/// A role that the host assumes with other keys.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct AssumedRole {
+    /// The Security Token Service.
+    pub server: TokenServer,
+    /// Its region, which has passed [`is_aws_name`].
+    pub region: String,
+    /// The ARN of the role.
+    pub arn: String,
+    /// The external ID.
+    pub external_id: Option<String>,
 }
 
 /// The source of the keys for [`SigV4`].
@@ -67,10 +91,32 @@ pub enum AwsKeys {
 pub struct WebIdentity {
     /// The Security Token Service.
     pub server: TokenServer,
-    /// The ARN of the role.
-    pub role_arn: String,
+    /// The ARN of the role. `None` leaves it to [`ROLE_ANNOTATION`].
+    pub role_arn: Option<String>,
     /// The token that the host exchanges.
     pub token: AccountToken,
+}
+
+impl WebIdentity {
+    /// Returns the ARN of the role for a ServiceAccount with these annotations.
+    ///
+    /// # Errors
+    /// Fails if the annotation is missing or invalid.
+    pub fn role_for<'a>(&'a self, annotations: &'a Annotations) -> Result<&'a str, String> {
+        match &self.role_arn {
+            Some(arn) => Ok(arn),
+            None => (self.token).annotation(annotations, ROLE_ANNOTATION, (is_arn, ARN_EXAMPLE)),
+        }
+    }
+}
+
+/// What [`is_arn`] accepts, for messages.
+pub const ARN_EXAMPLE: &str = "an ARN such as arn:aws:iam::123456789012:role/backup";
+
+/// Returns whether a text can be the ARN of a role.
+#[must_use]
+pub fn is_arn(text: &str) -> bool {
+    text.starts_with("arn:") && text.len() <= 2048 && text.bytes().all(|it| it.is_ascii_graphic())
 }
 
 impl SigV4 {
@@ -98,27 +144,27 @@ impl Login {
     #[must_use]
     pub fn secret(&self) -> Option<&ObjectRef> {
         match self {
-            Self::Header { secret, .. }
-            | Self::Basic(secret)
-            | Self::OAuth2(OAuth2 { secret, .. })
+            Self::Header(header) => Some(&header.secret),
+            Self::Exchange(login) => login.secret.as_ref(),
+            Self::Basic(secret)
             | Self::SigV4(SigV4 {
                 keys: AwsKeys::Secret(secret),
                 ..
             }) => Some(secret),
-            Self::ServiceAccountToken(_) | Self::SigV4(_) => None,
+            Self::SigV4(_) => None,
         }
     }
 
     pub(crate) fn secret_mut(&mut self) -> Option<&mut ObjectRef> {
         match self {
-            Self::Header { secret, .. }
-            | Self::Basic(secret)
-            | Self::OAuth2(OAuth2 { secret, .. })
+            Self::Header(header) => Some(&mut header.secret),
+            Self::Exchange(login) => login.secret.as_mut(),
+            Self::Basic(secret)
             | Self::SigV4(SigV4 {
                 keys: AwsKeys::Secret(secret),
                 ..
             }) => Some(secret),
-            Self::ServiceAccountToken(_) | Self::SigV4(_) => None,
+            Self::SigV4(_) => None,
         }
     }
 
@@ -130,65 +176,94 @@ impl Login {
         }
     }
 
-    fn web_identity(&self) -> Option<&WebIdentity> {
+    pub(crate) fn account_mut(&mut self) -> Option<&mut ServiceAccount> {
         match self {
+            Self::Exchange(login) => match &mut login.first {
+                Some(FirstCredential::Account(token)) => Some(&mut token.account),
+                _ => None,
+            },
             Self::SigV4(SigV4 {
                 keys: AwsKeys::WebIdentity(identity),
                 ..
-            }) => Some(identity),
+            }) => Some(&mut identity.token.account),
             _ => None,
         }
     }
+}
 
-    fn token_server(&self) -> Option<&TokenServer> {
-        match self {
-            Self::OAuth2(login) => Some(&login.server),
-            _ => Some(&self.web_identity()?.server),
+impl SigV4 {
+    /// Returns the role that the host assumes with a ServiceAccount's token.
+    #[must_use]
+    pub fn web_identity(&self) -> Option<&WebIdentity> {
+        match &self.keys {
+            AwsKeys::WebIdentity(identity) => Some(identity),
+            AwsKeys::Secret(_) => None,
         }
-    }
-
-    /// Returns the URL at which the host logs in.
-    #[must_use]
-    pub(crate) fn token_url(&self) -> Option<&str> {
-        Some(&self.token_server()?.url)
-    }
-
-    /// Returns whether the host obtains a token, which may go only to a server that the Configurator fixes.
-    #[must_use]
-    pub fn needs_fixed_server(&self) -> bool {
-        matches!(self, Self::ServiceAccountToken(_)) || self.token_server().is_some()
     }
 }
 
 impl Endpoint {
-    /// Returns the server at which the host logs in.
+    /// Returns the servers at which the host logs in, in order.
+    pub fn token_servers(&self) -> impl Iterator<Item = &TokenServer> {
+        let (steps, signature) = match &self.login {
+            Some(Login::Exchange(login)) => (&login.steps[..], None),
+            Some(Login::SigV4(login)) => (&[][..], Some(login)),
+            _ => (&[][..], None),
+        };
+        let roles = signature.into_iter().flat_map(|login| {
+            let identity = login.web_identity().map(|identity| &identity.server);
+            identity
+                .into_iter()
+                .chain(login.role.as_ref().map(|role| &role.server))
+        });
+        steps.iter().map(|step| &step.server).chain(roles)
+    }
+
+    /// Returns whether the host obtains a token, which may go only to a server that the Configurator fixes.
     #[must_use]
-    pub fn token_server(&self) -> Option<&TokenServer> {
-        self.login.as_ref()?.token_server()
+    pub fn has_session(&self) -> bool {
+        matches!(self.login, Some(Login::Exchange(_))) || self.token_servers().next().is_some()
+    }
+
+    /// Returns the token of a ServiceAccount that the host requests.
+    #[must_use]
+    pub fn account_token(&self) -> Option<&AccountToken> {
+        match self.login.as_ref()? {
+            Login::Exchange(login) => login.account_token(),
+            Login::SigV4(login) => Some(&login.web_identity()?.token),
+            Login::Header(_) | Login::Basic(_) => None,
+        }
     }
 
     /// Returns the ServiceAccount whose tokens the host requests.
     #[must_use]
     pub fn token_account(&self) -> Option<&ServiceAccount> {
-        match self.login.as_ref()? {
-            Login::ServiceAccountToken(token) => Some(&token.account),
-            login => Some(&login.web_identity()?.token.account),
-        }
+        Some(&self.account_token()?.account)
     }
 
-    /// Returns the Secret with the authorities of the token server.
-    pub(super) fn token_ca_secret(&self) -> Option<&ObjectRef> {
-        match self.token_server()?.ca.as_ref()? {
-            CaSource::Secret(secret, _) => Some(secret),
-            CaSource::Pem(_) => None,
-        }
+    /// Returns whether that ServiceAccount is in the namespace of each object.
+    #[must_use]
+    pub fn has_object_account(&self) -> bool {
+        self.from_object
+            .as_ref()
+            .is_some_and(|fields| fields.account)
+            || self.choice.as_ref().is_some_and(|choice| choice.account)
+    }
+
+    /// Returns that ServiceAccount if the host reads it: for its annotations, or because its existence is the consent of a namespace.
+    #[must_use]
+    pub fn read_account(&self) -> Option<&ServiceAccount> {
+        let token = self.account_token()?;
+        (self.has_object_account() || !token.annotations.is_empty()).then_some(&token.account)
     }
 
     /// Applies the rules of the login to a request for `url`, and returns the URL to send.
     pub(super) fn url_to_send(&self, request: &HttpRequest, url: String) -> Result<String, String> {
+        let is_login = |server: &TokenServer| reaches(&url, &server.url, &self.url);
         let checked = match &self.login {
+            // The host signs for another service than STS.
             Some(Login::SigV4(login)) => signed_url::of(login, request, &url),
-            Some(Login::OAuth2(login)) if reaches(&url, &login.server.url, &self.url) => {
+            _ if self.token_servers().any(is_login) => {
                 Err("cannot go to its token URL, because only the host logs in; remove the request")
             }
             _ => Ok(url),
@@ -202,8 +277,17 @@ fn reaches(url: &str, token_url: &str, base: &str) -> bool {
     if host_of(url) != host_of(token_url) {
         return false;
     }
-    let (wanted, token) = (route(url), route(token_url));
-    wanted == token || (wanted.starts_with(&token) && !route(base).starts_with(&token))
+    // The name of an annotation may have a slash.
+    let pieces = token_url.split(['{', '}']).step_by(2);
+    let (wanted, token) = (route(url), route(&Vec::from_iter(pieces).join("*")));
+    let is_below = |route: &[String]| {
+        route.len() >= token.len()
+            && token
+                .iter()
+                .zip(route)
+                .all(|(it, other)| glob::matches(it, other))
+    };
+    is_below(&wanted) && (wanted.len() == token.len() || !is_below(&route(base)))
 }
 
 /// Returns the segments of a URL's path, without the differences that some servers ignore.
@@ -235,6 +319,8 @@ mod tests {
             ("/oauth/token", "/oauth/tokens", false),
             ("/oauth/token", "?next=/oauth/token", false),
             (":8443/token", "/token", false),
+            ("/{a/b}:token", "/other:token", true),
+            ("/{a/b}:token", "/other:keys", false),
             ("", "/", true),
             ("", "/users", false),
         ] {

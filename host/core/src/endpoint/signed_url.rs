@@ -113,6 +113,7 @@ mod tests {
             region: "r".into(),
             service: service.into(),
             keys: AwsKeys::Secret(ObjectRef::default()),
+            role: None,
         };
         let request = HttpRequest {
             method: "POST".into(),

@@ -27,7 +27,7 @@ impl Run {
         let name = &endpoint.name;
         let member = self.owner_of(request).ok_or_else(|| {
             AuthorizationError::Invalid(format!(
-                "the endpoint {name} has `fromObject`, so a request of a batch must name its object in `of`"
+                "the endpoint {name} depends on the object, so a request of a batch must name its object in `of`"
             ))
         })?;
         let resolved = endpoint.resolve(&member.object.to_value(), &member.key.namespace);

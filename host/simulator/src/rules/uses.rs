@@ -300,7 +300,10 @@ impl Collector<'_> {
             }
             Operation::Http(http) => {
                 let endpoint = sent.endpoint().map(|call| &call.endpoint);
-                if let Some(server) = endpoint.and_then(|endpoint| endpoint.token_server()) {
+                for server in endpoint
+                    .iter()
+                    .flat_map(|endpoint| endpoint.token_servers())
+                {
                     let rule = Rule::new("http").with("hosts", host_of(&server.url));
                     self.add(rule.with("methods", ["POST"]), None, basis);
                 }

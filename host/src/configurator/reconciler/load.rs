@@ -350,10 +350,11 @@ pub(super) fn check_watch(
     }
     let mut endpoints = configurator.capabilities.endpoints.iter();
     if !watched.is_namespaced
-        && let Some(index) = endpoints.position(|endpoint| endpoint.has_object_secrets())
+        && let Some(index) =
+            endpoints.position(|it| it.has_object_secrets() || it.has_object_account())
     {
         let message = format!(
-            "spec.endpoints[{index}].fromObject: objects of the kind {} have no namespace for a Secret; name a fixed Secret in the endpoint",
+            "spec.endpoints[{index}]: objects of the kind {} have no namespace for a Secret or a ServiceAccount; name a fixed one in the endpoint",
             watch.kind
         );
         return Err(Refusal::new(Reason::Invalid, message));

@@ -15,10 +15,9 @@ use http::{HeaderName, HeaderValue};
 
 use super::EndpointSink;
 use super::echo::Spellings;
-use super::login::{Attempt, Token, unavailable};
+use super::login::{Attempt, Token, sensitive, unavailable};
 use super::secrets::LoadedCredentials;
 use super::sessions::no_response;
-use super::sigv4::Signed;
 
 pub(super) struct Call<'a> {
     outer: &'a EndpointSink,
@@ -61,9 +60,10 @@ impl<'a> Call<'a> {
         &self,
     ) -> Result<(Arc<LoadedCredentials>, Option<Arc<Token>>), Fault> {
         let loaded = self.load().await?;
-        let token = match &self.target.endpoint.login {
-            Some(login) if login.needs_fixed_server() => Some(self.token(&loaded, None).await?),
-            _ => None,
+        self.record(loaded.spellings.as_ref());
+        let token = match self.target.endpoint.has_session() {
+            true => Some(self.token(&loaded, None).await?),
+            false => None,
         };
         Ok((loaded, token))
     }
@@ -81,6 +81,7 @@ impl<'a> Call<'a> {
         }
         self.scope.exchange.set_left(Some(false));
         let loaded = self.load().await?;
+        self.record(loaded.spellings.as_ref());
         let renewed = self.token(&loaded, Some(&token)).await?;
         if Arc::ptr_eq(&token, &renewed) {
             return result;
@@ -106,7 +107,6 @@ impl<'a> Call<'a> {
         refused: Option<&Arc<Token>>,
     ) -> Result<Arc<Token>, Fault> {
         let (outer, scope, endpoint) = (self.outer, self.scope, &self.target.endpoint);
-        self.record(loaded.spellings.as_ref());
         let log_in = || {
             let attempt = Attempt {
                 sink: outer.sink.clone(),
@@ -153,7 +153,12 @@ impl<'a> Call<'a> {
         let mut signature = None;
         if let Some(token) = token {
             match self.headers(token).await {
-                Ok(found) => (Arc::make_mut(&mut credentials).login_headers, signature) = found,
+                Ok((headers, found)) => {
+                    Arc::make_mut(&mut credentials)
+                        .login_headers
+                        .extend(headers);
+                    signature = found;
+                }
                 Err(fault) => return (Err(fault), false),
             }
         }
@@ -195,12 +200,8 @@ impl<'a> Call<'a> {
     /// Records a credential for the servers that may echo it.
     fn record(&self, spellings: Option<&Arc<Spellings>>) {
         let Some(spellings) = spellings else { return };
-        let issuer = self
-            .target
-            .endpoint
-            .token_server()
-            .map(|server| &server.url);
-        for url in issuer.into_iter().chain([&self.target.url]) {
+        let issuers = self.target.endpoint.token_servers().map(|it| &it.url);
+        for url in issuers.chain([&self.target.url]) {
             self.outer
                 .history
                 .record(self.scope, url, spellings, &self.target.endpoint);
@@ -213,10 +214,13 @@ impl<'a> Call<'a> {
         token: &Token,
     ) -> Result<(Vec<(HeaderName, HeaderValue)>, Option<String>), Fault> {
         let signed = match (token, &self.target.endpoint.login) {
-            (Token::Bearer(token), _) => Some(Signed {
-                headers: vec![("authorization", format!("Bearer {token}"))],
-                signature: None,
-            }),
+            (Token::Bearer(token, _), Some(Login::Exchange(login))) => {
+                let header = match &login.header {
+                    Some(name) => (&**name, token.clone()),
+                    None => ("authorization", format!("Bearer {token}")),
+                };
+                Some((vec![header], None))
+            }
             (Token::Aws(keys), Some(Login::SigV4(login))) => {
                 let (keys, login) = (keys.clone(), login.clone());
                 let request = HttpRequest {
@@ -231,18 +235,14 @@ impl<'a> Call<'a> {
                     .background
                     .run_for(size, self.scope.owner, sign)
                     .await;
-                signed.map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))?
+                signed
+                    .map_err(|error| Fault::new(FaultKind::ResourceGeneric, error.to_string()))?
+                    .map(|signed| (signed.headers, signed.signature))
             }
-            (Token::Aws(_), _) => None,
+            _ => None,
         };
-        let converted = signed.and_then(|Signed { headers, signature }| {
-            let headers = headers.into_iter().map(|(name, value)| {
-                let mut value = HeaderValue::from_bytes(value.as_bytes()).ok()?;
-                value.set_sensitive(true);
-                Some((name.parse().ok()?, value))
-            });
-            Some((headers.collect::<Option<_>>()?, signature))
-        });
+        let converted =
+            signed.and_then(|(headers, signature)| Some((sensitive(headers)?, signature)));
         converted.ok_or_else(|| Fault::new(FaultKind::ResourceGeneric, "the host cannot sign the request; remove invalid characters from its URL and headers"))
     }
 }

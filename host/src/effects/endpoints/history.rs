@@ -53,7 +53,10 @@ impl CredentialHistory {
         spellings: &Arc<Spellings>,
         endpoint: &Endpoint,
     ) {
-        let choice = endpoint.choice.as_ref().filter(|choice| choice.secret);
+        let choice = endpoint
+            .choice
+            .as_ref()
+            .filter(|choice| choice.secret || choice.account);
         let group = (
             scope.partition.clone(),
             choice.map(|choice| choice.namespace.clone()),

@@ -1,4 +1,5 @@
-//! Keeps the credentials that the host has last read for an object, because its cleanup may come after its namespace has taken the Secret.
+//! Keeps the credentials that the host has last read for an object, because its cleanup may come after its namespace has taken the Secret
+//! or the ServiceAccount. Without the account, only a token that the host still has can serve.
 //!
 //! Only that object's cleanup gets them, and only for the very endpoint, with its URL, that the Secret has allowed.
 
@@ -10,8 +11,8 @@ use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::endpoint::Endpoint;
 use configurator_core::request::ObjectRef;
 use configurator_sinks::Scope;
-use k8s_openapi::api::core::v1::{Namespace, Secret};
-use kube::Api;
+use k8s_openapi::api::core::v1::{Namespace, Secret, ServiceAccount};
+use kube::api::{Api, ApiResource, DynamicObject};
 use parking_lot::Mutex;
 
 use super::cache::{Key, key_of};
@@ -27,6 +28,19 @@ pub(super) struct LastCredentials(Mutex<BTreeMap<(ObjectRef, String), OfObject>>
 
 fn object_of(scope: &Scope) -> (ObjectRef, String) {
     (scope.configurator.clone(), scope.object.clone())
+}
+
+/// Returns the objects that the host reads for the credentials of an endpoint.
+fn sources_of(endpoint: &Endpoint) -> impl Iterator<Item = (ApiResource, ObjectRef)> {
+    let account = endpoint.read_account().map(|account| {
+        let (namespace, name) = (account.namespace.clone(), account.name.clone());
+        (
+            ApiResource::erase::<ServiceAccount>(&()),
+            ObjectRef { namespace, name },
+        )
+    });
+    let secrets = (endpoint.secrets()).map(|it| (ApiResource::erase::<Secret>(&()), it.clone()));
+    secrets.chain(account)
 }
 
 impl EndpointSink {
@@ -55,10 +69,7 @@ impl EndpointSink {
         let Some(endpoint) = operation.endpoint().map(|call| &call.endpoint) else {
             return;
         };
-        if endpoint
-            .secrets()
-            .all(|secret| secret.namespace != namespace)
-        {
+        if sources_of(endpoint).all(|(_, key)| key.namespace != namespace) {
             return;
         }
         match self.cache.get(endpoint, scope).await {
@@ -78,7 +89,7 @@ impl EndpointSink {
         }
     }
 
-    /// Returns the last credentials for a cleanup, if a namespace that is being deleted has taken their Secret, or the right to read it.
+    /// Returns the last credentials for a cleanup, if a namespace that is being deleted has taken one of their sources, or the right to read it.
     pub(super) async fn recall(
         &self,
         endpoint: &Arc<Endpoint>,
@@ -89,13 +100,14 @@ impl EndpointSink {
             .find(endpoint, scope)
             .filter(|_| scope.is_cleanup)?;
         let account = acting_as(&self.client, scope.service_account.as_ref());
-        for secret in Vec::from_iter(endpoint.secrets()) {
-            let api = Api::<Secret>::namespaced(account.clone(), &secret.namespace);
-            let is_lost = match api.get_metadata_opt(&secret.name).await {
+        for (kind, source) in Vec::from_iter(sources_of(endpoint)) {
+            let api =
+                Api::<DynamicObject>::namespaced_with(account.clone(), &source.namespace, &kind);
+            let is_lost = match api.get_metadata_opt(&source.name).await {
                 Err(kube::Error::Api(status)) => status.code == 403,
                 found => found.is_ok_and(|found| found.is_none()),
             };
-            if is_lost && let Ok(Some(_)) = self.ending_namespace(&secret.namespace).await {
+            if is_lost && let Ok(Some(_)) = self.ending_namespace(&source.namespace).await {
                 return Some(last);
             }
         }

@@ -1,59 +1,96 @@
 //! Obtains access tokens and temporary keys. A token server's response may echo a secret, so no message quotes it unredacted.
 
 mod account_token;
-mod oauth;
+mod exchange;
+mod jwt;
 mod sts;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::capability::host_of;
 use configurator_core::effect::throttling;
-use configurator_core::endpoint::login::{AwsKeys, SigV4};
+use configurator_core::endpoint::exchange::Annotations;
 use configurator_core::endpoint::{Endpoint, Login};
 use configurator_core::fault::{Fault, FaultKind};
+use configurator_core::request::HttpRequest;
 use configurator_core::result::HttpResponse;
 use configurator_sinks::credentials::Credentials;
 use configurator_sinks::{Scope, Sink};
 use configurator_tasks::clock::{Clock as _, SystemClock};
-use http::HeaderValue;
-use http::header::AUTHORIZATION;
+use form_urlencoded::byte_serialize;
+use http::{HeaderName, HeaderValue};
 use kube::Client;
-use oauth2::url::form_urlencoded::byte_serialize;
 
-pub(super) use self::account_token::check_permission;
+pub(super) use self::account_token::{check_permission, read_account};
+pub(super) use self::jwt::SigningKey;
 use super::echo::Spellings;
 use super::sigv4::Keys;
 use crate::telemetry::redaction::MIN_LENGTH;
 
 /// The maximum size of a token or key that a server issues, in bytes.
 const MAX_TOKEN: usize = 16 << 10;
+const FORM: &str = "application/x-www-form-urlencoded";
 
-/// The values from Secrets that a login uses. A change of any of them ends the session.
+/// What a login uses of Secrets and of its ServiceAccount. A change of any of it ends the session.
 #[derive(Clone, Default, Hash)]
 pub(super) struct LoginSecrets {
-    /// The ID and the secret of an OAuth 2 client.
-    pub(super) client: (String, String),
-    /// The authorities of the token server.
-    pub(super) ca: Option<String>,
+    /// The values that the steps send, by their keys in the Secret.
+    pub(super) values: BTreeMap<String, String>,
+    pub(super) key: Option<SigningKey>,
+    /// The keys that a Secret has for SigV4.
+    pub(super) aws: Option<Keys>,
+    /// The uid of the ServiceAccount, if the host reads that.
+    pub(super) account: String,
+    pub(super) annotations: Annotations,
+    /// The authorities of each token server.
+    pub(super) authorities: Vec<Option<String>>,
     /// The endpoint's client certificate, to which a server may bind its tokens.
     pub(super) identity: Option<(String, String)>,
 }
 
 impl LoginSecrets {
-    pub(super) fn spellings(&self) -> Spellings {
-        let (_, secret) = &self.client;
-        // The header has the secret in base64 after it is escaped.
-        let mut texts = vec![secret.clone(), byte_serialize(secret.as_bytes()).collect()];
-        texts.retain(|text| text.len() >= MIN_LENGTH);
-        Spellings::of(&texts)
+    fn value(&self, key: &str) -> &str {
+        self.values.get(key).map_or("", String::as_str)
     }
+
+    /// Returns the values that the steps send, except the names of clients and users.
+    pub(super) fn confidential(&self) -> Vec<String> {
+        let all =
+            (self.values.iter()).filter(|(key, _)| !matches!(&***key, "client_id" | "username"));
+        // A basic login has a value in base64 after it is escaped.
+        Vec::from_iter(
+            all.flat_map(|(_, it)| [it.clone(), byte_serialize(it.as_bytes()).collect()]),
+        )
+    }
+}
+
+/// Returns the spellings of credentials. The signature of a JWT also counts alone, because the rest can be guessed.
+fn spellings_of(credentials: &[String]) -> Spellings {
+    let jwts = credentials.iter().filter(|it| it.starts_with("eyJ"));
+    let signatures = jwts.filter_map(|it| Some(it.rsplit_once('.')?.1));
+    let texts = credentials.iter().map(String::as_str).chain(signatures);
+    Spellings::of(&Vec::from_iter(
+        texts.filter(|it| it.len() >= MIN_LENGTH).map(str::to_owned),
+    ))
+}
+
+/// Converts headers with credentials. Returns `None` if one has invalid characters.
+pub(super) fn sensitive(headers: Vec<(&str, String)>) -> Option<Vec<(HeaderName, HeaderValue)>> {
+    let convert = |(name, value): (&str, String)| {
+        let mut value = HeaderValue::from_bytes(value.as_bytes()).ok()?;
+        value.set_sensitive(true);
+        Some((name.parse().ok()?, value))
+    };
+    headers.into_iter().map(convert).collect()
 }
 
 /// A credential that a server has issued, or fixed keys of AWS.
 pub(super) enum Token {
-    Bearer(String),
+    /// A token, and the credentials that the login has exchanged for it.
+    Bearer(String, Vec<String>),
     Aws(Keys),
 }
 
@@ -63,10 +100,13 @@ pub(super) type Issued = (Token, Option<Duration>);
 impl Token {
     pub(super) fn spellings(&self) -> Spellings {
         match self {
-            Self::Bearer(token) if token.len() < MIN_LENGTH => {
-                Spellings::of(&[format!("Bearer {token}")])
+            Self::Bearer(token, earlier) => {
+                let own = match token.len() < MIN_LENGTH {
+                    true => format!("Bearer {token}"),
+                    false => token.clone(),
+                };
+                spellings_of(&[&[own][..], earlier].concat())
             }
-            Self::Bearer(token) => Spellings::of(std::slice::from_ref(token)),
             Self::Aws(keys) => keys.spellings(),
         }
     }
@@ -76,7 +116,7 @@ impl Token {
     pub(super) fn is_refused_by(&self, method: &str, response: &HttpResponse) -> bool {
         response.status == 401
             || match self {
-                Self::Bearer(_) => response.status == 403 && !throttling::is_throttled(response),
+                Self::Bearer(..) => response.status == 403 && !throttling::is_throttled(response),
                 Self::Aws(_) => Keys::are_refused_by(method, response),
             }
     }
@@ -95,61 +135,52 @@ pub(super) struct Attempt {
     pub(super) secrets: LoginSecrets,
 }
 
+/// A request to a token server.
+struct Post {
+    request: HttpRequest,
+    /// The headers with credentials.
+    credentials: Vec<(&'static str, String)>,
+}
+
+impl Post {
+    fn new(url: &str, accept: &str, (content_type, body): (&str, String)) -> Self {
+        let headers = [("accept", accept), ("content-type", content_type)];
+        let request = HttpRequest {
+            method: "POST".to_owned(),
+            url: url.to_owned(),
+            headers: headers
+                .map(|(name, value)| (name.to_owned(), value.to_owned()))
+                .into(),
+            body: Some(body.into()),
+        };
+        Self {
+            request,
+            credentials: Vec::new(),
+        }
+    }
+}
+
 impl Attempt {
     pub(super) async fn run(self) -> Result<Issued, Fault> {
         match &self.endpoint.login {
-            Some(Login::OAuth2(login)) => oauth::log_in(&self, login).await,
-            Some(Login::ServiceAccountToken(wanted)) => {
-                let (token, lifetime) = account_token::request(&self, wanted).await?;
-                Ok((Token::Bearer(token), lifetime))
-            }
-            Some(Login::SigV4(SigV4 {
-                keys: AwsKeys::WebIdentity(identity),
-                ..
-            })) => sts::assume_role(&self, identity).await,
+            Some(Login::Exchange(login)) => exchange::log_in(&self, login).await,
+            Some(Login::SigV4(login)) => sts::log_in(&self, login).await,
             _ => Err(unavailable("the endpoint has no token")),
         }
     }
 
-    /// Names the field for the token server's authority, because the endpoint's own `ca` does not apply there.
-    fn with_hint(&self, mut fault: Fault) -> Fault {
-        if fault.message.contains("invalid peer certificate") {
-            let field = match self.endpoint.login {
-                Some(Login::OAuth2(_)) => "oauth2.ca",
-                _ => "sigv4.webIdentity.ca",
-            };
-            fault.message = format!(
-                "{}; `{field}` sets the token server's authority",
-                fault.message
-            );
-        }
-        fault
-    }
-
-    /// Posts a form to the token server.
-    async fn post(
-        &self,
-        accept: &str,
-        authorization: Option<HeaderValue>,
-        form: Vec<u8>,
-    ) -> Result<HttpResponse, Fault> {
-        let headers = vec![
-            ("accept".into(), accept.into()),
-            (
-                "content-type".into(),
-                "application/x-www-form-urlencoded".into(),
-            ),
-        ];
-        let request = self.operation.login_request(headers, form);
-        let request = request.ok_or_else(|| unavailable("the endpoint has no token server"))?;
+    /// Sends a request to the token server with this index.
+    async fn post(&self, index: usize, post: Post) -> Result<HttpResponse, Fault> {
+        let invalid = || unavailable("the request of the login is invalid; check its URL");
+        let request = self
+            .operation
+            .login_request(index, post.request)
+            .ok_or_else(invalid)?;
         let credentials = Credentials {
-            header: authorization.map(|mut value| {
-                value.set_sensitive(true);
-                (AUTHORIZATION, value)
-            }),
-            ca: self.secrets.ca.clone(),
+            header: None,
+            login_headers: sensitive(post.credentials).ok_or_else(invalid)?,
+            ca: self.secrets.authorities.get(index).cloned().flatten(),
             identity: self.secrets.identity.clone(),
-            ..Credentials::default()
         };
         let scope = Scope {
             credentials: Some(Arc::new(credentials)),
@@ -159,22 +190,33 @@ impl Attempt {
             .sink
             .execute(&request, &scope)
             .await
-            .map_err(|fault| self.with_hint(fault))?;
+            .map_err(with_hint)?;
         response
             .http_response
             .ok_or_else(|| unavailable("the sink returned no response"))
     }
 }
 
-/// Describes a response without a token. `known` pairs each error code that a message may show with advice.
-fn refusal(url: &str, response: &HttpResponse, code: &str, known: &[(&str, &str)]) -> Fault {
+/// Names the field for a token server's authority, because the endpoint's own `ca` applies only to its own host.
+fn with_hint(mut fault: Fault) -> Fault {
+    if fault.message.contains("invalid peer certificate") {
+        fault.message += "; the login's own `ca` sets the token server's authority";
+    }
+    fault
+}
+
+/// Describes a response without a token. `code` is the server's error, if it is a known one.
+fn refusal(url: &str, response: &HttpResponse, code: Option<&str>, advice: Option<&str>) -> Fault {
     let status = response.status;
-    let rest = match (known.iter().find(|(name, _)| *name == code), status) {
+    let rest = match (code.zip(advice), status) {
         (Some((code, advice)), _) => &format!(" {code}; {advice}"),
         (None, 200..300) => ", but without a usable token; check the URL of the login",
         (None, 300..400) => ", and the host follows no redirect; declare the final URL",
         (None, 429 | 500..) => "; the host retries",
-        (None, _) => "; check the URL and the credential of the login",
+        (None, _) => &format!(
+            "; {}",
+            advice.unwrap_or("check the URL and the credential of the login")
+        ),
     };
     let host = host_of(url).unwrap_or_default();
     unavailable(format!("{host} responded with {status}{rest}"))
@@ -214,8 +256,10 @@ mod tests {
             body,
         };
         [
-            oauth::token_of(URL, &response),
-            sts::keys_of(URL, &response, "hunter22".into()),
+            exchange::token_of(&exchange::tests::step(), &response)
+                .map(|(token, lifetime)| (Token::Bearer(token, Vec::new()), lifetime)),
+            sts::keys_of(URL, &response, Vec::new())
+                .map(|(keys, lifetime)| (Token::Aws(keys), lifetime)),
         ]
     }
 
@@ -244,7 +288,7 @@ mod tests {
             }
             for issued in read(status, body) {
                 let values = match issued {
-                    Ok((Token::Bearer(token), _)) => vec![token],
+                    Ok((Token::Bearer(token, _), _)) => vec![token],
                     Ok((Token::Aws(keys), _)) => vec![keys.id, keys.secret, keys.session_token.unwrap()],
                     Err(fault) => {
                         prop_assert!(!fault.message.contains("hunter"), "{}", fault.message);

@@ -9,16 +9,16 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use configurator_cluster::objects::describe_error;
 use configurator_cluster::reserved_secrets;
-use configurator_core::endpoint::login::{AwsKeys, OAuth2, SigV4};
-use configurator_core::endpoint::{CaSource, Endpoint, Login, SecretFacts};
+use configurator_core::endpoint::exchange::{Exchange, FirstCredential};
+use configurator_core::endpoint::login::{AwsKeys, SigV4};
+use configurator_core::endpoint::{CaSource, Endpoint, Login, SecretFacts, SecretHeader};
 use configurator_core::request::ObjectRef;
 use configurator_sinks::credentials::Credentials;
-use http::{HeaderName, HeaderValue};
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Api, Client};
 
 use super::echo::Spellings;
-use super::login::{LoginSecrets, Token, check_permission};
+use super::login::{LoginSecrets, SigningKey, Token, check_permission, read_account, sensitive};
 use super::sigv4::Keys;
 use crate::telemetry::redaction::MIN_LENGTH;
 
@@ -59,39 +59,37 @@ impl LoadedCredentials {
                 secrets.text(secret, "tls.key")?.to_owned(),
             ));
         }
-        let mut spellings = None;
-        if let Some(login) = &endpoint.login
-            && let Some((name, text, mut confidential)) = secrets.header(login)?
-        {
-            let name =
-                HeaderName::from_bytes(name.as_bytes()).map_err(|error| error.to_string())?;
-            let mut value =
-                HeaderValue::from_bytes(text.as_bytes()).map_err(|error| error.to_string())?;
-            value.set_sensitive(true);
-            credentials.header = Some((name, value));
-            // A short part would match everywhere, so it is redacted only within the whole value.
-            confidential.retain(|part| part.len() >= MIN_LENGTH);
-            confidential.push(text);
-            spellings = Some(Arc::new(Spellings::of(&confidential)));
-        }
-        let (mut login, mut keys) = (LoginSecrets::default(), None);
+        let (mut login, mut fixed) = (LoginSecrets::default(), Vec::new());
         match &endpoint.login {
-            Some(Login::OAuth2(OAuth2 { secret, .. })) => {
-                login.client = (
-                    secrets.word(secret, "client_id")?.into(),
-                    secrets.word(secret, "client_secret")?.into(),
-                );
-                spellings = Some(Arc::new(login.spellings()));
-            }
+            Some(Login::Header(header)) => fixed.push(secrets.header(header)?),
+            Some(Login::Basic(secret)) => fixed.push(secrets.basic(secret)?),
+            Some(Login::Exchange(exchange)) => login = secrets.of_exchange(exchange)?,
             Some(Login::SigV4(SigV4 {
                 keys: AwsKeys::Secret(secret),
                 ..
-            })) => keys = Some(Token::Aws(secrets.aws_keys(secret)?)),
-            _ => {}
+            })) => login.aws = Some(secrets.aws_keys(secret)?),
+            Some(Login::SigV4(_)) | None => {}
         }
-        if let Some(server) = endpoint.token_server() {
-            login.ca = secrets.ca(server.ca.as_ref())?;
+        for header in &endpoint.headers {
+            fixed.push(secrets.header(header)?);
+        }
+        let mut confidential = login.confidential();
+        confidential.extend(fixed.iter().flat_map(|(.., parts)| parts).cloned());
+        // A short part would match everywhere, so it is redacted only within the whole value.
+        confidential.retain(|part| part.len() >= MIN_LENGTH);
+        confidential.extend(fixed.iter().map(|(_, text, _)| text.clone()));
+        let spellings = (!confidential.is_empty()).then(|| Arc::new(Spellings::of(&confidential)));
+        let headers = Vec::from_iter(fixed.into_iter().map(|(name, text, _)| (name, text)));
+        let mut headers = sensitive(headers)
+            .ok_or("a header has invalid characters")?
+            .into_iter();
+        (credentials.header, credentials.login_headers) = (headers.next(), headers.collect());
+        for server in endpoint.token_servers() {
+            login.authorities.push(secrets.ca(server.ca.as_ref())?);
             login.identity.clone_from(&credentials.identity);
+        }
+        if let Some(token) = endpoint.read_account().and(endpoint.account_token()) {
+            (login.account, login.annotations) = read_account(client, token).await?;
         }
         if let Some(account) = endpoint.token_account() {
             check_permission(client, account).await?;
@@ -99,8 +97,8 @@ impl LoadedCredentials {
         Ok(Self {
             credentials: Arc::new(credentials),
             spellings,
+            keys: login.aws.clone().map(Token::Aws),
             login,
-            keys,
             is_refused: AtomicBool::new(false),
         })
     }
@@ -211,53 +209,61 @@ impl Secrets {
             id: word("AWS_ACCESS_KEY_ID")?,
             secret: word("AWS_SECRET_ACCESS_KEY")?,
             session_token: has_token.then(|| word(TOKEN)).transpose()?,
-            web_identity: None,
+            earlier: Vec::new(),
         })
     }
 
-    fn header<'a>(&self, login: &'a Login) -> Result<Option<FixedHeader<'a>>, String> {
-        match login {
-            Login::OAuth2(_) | Login::ServiceAccountToken(_) | Login::SigV4(_) => Ok(None),
-            Login::Header {
-                name,
-                prefix,
-                secret,
-                key,
-            } => {
-                let value = self.word(secret, key)?;
-                // The Secret may include a scheme or a name, as in `Bearer TOKEN` and `session=TOKEN`.
-                let token = value
-                    .split_once(' ')
-                    .map_or(value, |(_, token)| token.trim());
-                let assigned = token
-                    .split_once('=')
-                    .map_or(token, |(_, assigned)| assigned.trim_matches('"'));
-                Ok(Some((
-                    name.as_str(),
-                    format!("{prefix}{value}"),
-                    [value, token, assigned].map(str::to_owned).to_vec(),
-                )))
-            }
-            Login::Basic(secret) => {
-                let (user, password) = (
-                    self.line(secret, "username")?,
-                    self.line(secret, "password")?,
-                );
-                if user.contains(':') {
-                    return Err(format!(
-                        "the key \"username\" of the Secret {secret} must not contain a colon"
-                    ));
-                }
-                let pair = format!("{user}:{password}");
-                let mut confidential = vec![pair.clone(), password.to_owned()];
-                confidential.extend(is_token(user, password).then(|| user.to_owned()));
-                Ok(Some((
-                    "authorization",
-                    format!("Basic {}", STANDARD.encode(&pair)),
-                    confidential,
-                )))
-            }
+    fn of_exchange(&self, exchange: &Exchange) -> Result<LoginSecrets, String> {
+        let mut login = LoginSecrets::default();
+        let Some(secret) = &exchange.secret else {
+            return Ok(login);
+        };
+        for key in exchange.sent_keys() {
+            let value = match key {
+                "password" => self.line(secret, key)?,
+                _ => self.word(secret, key)?,
+            };
+            login.values.insert(key.to_owned(), value.to_owned());
         }
+        if let Some(FirstCredential::Signed(jwt)) = &exchange.first {
+            let certificate = jwt.certificate.as_ref().map(|key| self.text(secret, key));
+            let key = SigningKey::read(jwt, self.text(secret, &jwt.key)?, certificate.transpose()?);
+            login.key = Some(key.map_err(|problem| format!("the Secret {secret} {problem}"))?);
+        }
+        Ok(login)
+    }
+
+    fn header<'a>(&self, header: &'a SecretHeader) -> Result<FixedHeader<'a>, String> {
+        let value = self.word(&header.secret, &header.key)?;
+        // The Secret may include a scheme or a name, as in `Bearer TOKEN` and `session=TOKEN`.
+        let token = value
+            .split_once(' ')
+            .map_or(value, |(_, token)| token.trim());
+        let assigned = token
+            .split_once('=')
+            .map_or(token, |(_, assigned)| assigned.trim_matches('"'));
+        let parts = [value, token, assigned].map(str::to_owned).to_vec();
+        Ok((&header.name, format!("{}{value}", header.prefix), parts))
+    }
+
+    fn basic(&self, secret: &ObjectRef) -> Result<FixedHeader<'static>, String> {
+        let (user, password) = (
+            self.line(secret, "username")?,
+            self.line(secret, "password")?,
+        );
+        if user.contains(':') {
+            return Err(format!(
+                "the key \"username\" of the Secret {secret} must not contain a colon"
+            ));
+        }
+        let pair = format!("{user}:{password}");
+        let mut confidential = vec![pair.clone(), password.to_owned()];
+        confidential.extend(is_token(user, password).then(|| user.to_owned()));
+        Ok((
+            "authorization",
+            format!("Basic {}", STANDARD.encode(&pair)),
+            confidential,
+        ))
     }
 }
 

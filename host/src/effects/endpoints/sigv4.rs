@@ -39,13 +39,13 @@ const REFUSALS: [&str; 7] = [
     "UnrecognizedClient",
 ];
 
-#[derive(Clone)]
+#[derive(Clone, Hash)]
 pub(super) struct Keys {
     pub(super) id: String,
     pub(super) secret: String,
     pub(super) session_token: Option<String>,
-    /// The token for which STS has issued the keys. The endpoint may be the same server, and echo it.
-    pub(super) web_identity: Option<String>,
+    /// The credentials for which STS has issued the keys. The endpoint may be the same server, and echo them.
+    pub(super) earlier: Vec<String>,
 }
 
 /// The headers to add to a request.
@@ -118,20 +118,27 @@ impl Keys {
         })
     }
 
-    pub(super) fn spellings(&self) -> Spellings {
+    /// Returns the texts that must not appear in a response.
+    pub(super) fn confidential(&self) -> Vec<String> {
         let id = Some(&self.id).filter(|id| id.len() >= MIN_RANDOM_ID);
-        let session_token = self.session_token.as_ref();
-        let texts = [
-            id,
-            Some(&self.secret),
-            session_token,
-            self.web_identity.as_ref(),
-        ];
-        let is_long = |text: &&String| text.len() >= MIN_LENGTH;
-        let spellings = Spellings::of(&Vec::from_iter(
-            texts.into_iter().flatten().filter(is_long).cloned(),
-        ));
-        match session_token.filter(is_long) {
+        let texts = [id, Some(&self.secret), self.session_token.as_ref()]
+            .into_iter()
+            .flatten();
+        Vec::from_iter(
+            texts
+                .chain(&self.earlier)
+                .filter(|text| text.len() >= MIN_LENGTH)
+                .cloned(),
+        )
+    }
+
+    pub(super) fn spellings(&self) -> Spellings {
+        let spellings = Spellings::of(&self.confidential());
+        match self
+            .session_token
+            .as_ref()
+            .filter(|token| token.len() >= MIN_LENGTH)
+        {
             Some(token) => spellings.and_bytes_of(token),
             None => spellings,
         }
@@ -182,12 +189,13 @@ mod tests {
             id: "AKIDEXAMPLE".into(),
             secret: secret.into(),
             session_token: token.map(Into::into),
-            web_identity: None,
+            earlier: Vec::new(),
         };
         let login = SigV4 {
             region: "us-east-1".into(),
             service: service.into(),
             keys: AwsKeys::Secret(ObjectRef::default()),
+            role: None,
         };
         let mut parts = line.splitn(3, ' ');
         let request = HttpRequest {

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use std::rc::Rc;
 
 use base64::Engine as _;
-use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
+use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use serde_json::Value;
 
 use super::MIN_LENGTH;
@@ -102,9 +102,9 @@ fn json(text: &str) -> String {
     unquoted(&Value::from(text).to_string())
 }
 
-/// Python also escapes all non-ASCII characters.
+/// Python also escapes all characters after the printable ones of ASCII.
 fn python_json(text: &str) -> String {
-    escaped(&json(text), |character| !character.is_ascii())
+    escaped(&json(text), |character| character > '~')
 }
 
 /// Go also escapes the characters that are special in HTML.
@@ -188,6 +188,11 @@ fn escaped(text: &str, is_escaped: impl Fn(char) -> bool) -> String {
         }
     }
     escaped
+}
+
+/// Returns the text that a value holds in base64.
+pub(crate) fn decoded_text(value: &str) -> Option<String> {
+    String::from_utf8(STANDARD.decode(value).ok()?).ok()
 }
 
 /// Parses a string that contains a JSON object or array.

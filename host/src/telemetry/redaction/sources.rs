@@ -8,12 +8,12 @@ use base64::engine::general_purpose::STANDARD;
 use configurator_cluster::objects::text;
 use configurator_core::desired::Content;
 use configurator_core::document::Document;
+use configurator_core::endpoint::secret_fields::SecretFields;
 use configurator_core::handler::{HandlerInput, HandlerOutput, ResourceObject};
 use configurator_core::request::{ExecRequest, Operation, Request, SinkName};
 use configurator_core::result::{HttpResponse, RequestResult, ResultEntry};
 use configurator_core::run::Run;
 use memchr::memmem::Finder;
-use oauth2::url::form_urlencoded;
 use serde_json::{Value, json};
 
 use super::answers::{credentials_in_response, may_issue_credentials};
@@ -22,7 +22,7 @@ use super::echoes::repeated_lines;
 use super::encodings::latin1;
 use super::matcher::CUT;
 use super::presumption::{ends_like_a_credential, is_credential, is_word, reach_of};
-use super::{MAX_MESSAGE, Reach, Redactor, commands, for_each_text, trimmed};
+use super::{MAX_MESSAGE, Reach, Redactor, commands, fetched, for_each_text, trimmed};
 
 /// The number of notes that a machine keeps. A machine may get a new token in each entry.
 const MAX_NOTES: usize = 256;
@@ -44,6 +44,8 @@ pub(crate) enum Source {
     Header(String),
     /// An HTTP body that may hand out a credential, as an OAuth login does.
     Login(Vec<u8>),
+    /// An HTTP body with secrets at known places.
+    Fetched(SecretFields, Vec<u8>),
     /// The answer to an HTTP write, which may show a credential under any name.
     Answer(HttpResponse),
     /// The body of a TokenReview.
@@ -171,6 +173,12 @@ impl Source {
                         _ => Self::of_object(object),
                     }),
             );
+            sources.extend(result.http_response.iter().filter_map(|response| {
+                Some(Self::Fetched(
+                    SecretFields::of(&response.headers)?,
+                    response.body.clone(),
+                ))
+            }));
             if let Some(response) = &result.http_response
                 && memchr::memchr3_iter(b'"', b'\\', b'=', &response.body)
                     .filter_map(|end| response.body.get(..end))
@@ -220,7 +228,7 @@ impl Source {
                     .sum()
             }
             Self::Echo(input, output) => input.len() + output.size(),
-            Self::Login(body) => body.len(),
+            Self::Login(body) | Self::Fetched(_, body) => body.len(),
             Self::Drawn { live, public } => live.len() + public.len(),
         }
     }
@@ -363,6 +371,10 @@ impl Redactor {
                 Source::Drawn { live, public } => {
                     let values = differences(live, public).into_iter();
                     found.extend(values.map(|value| (Reach::Messages, value.to_owned())));
+                }
+                Source::Fetched(fields, body) => {
+                    let secrets = fetched::secrets_in(fields, body).into_iter();
+                    found.extend(secrets.map(|secret| (Reach::Data, secret)));
                 }
                 Source::Login(body) => {
                     collect_response(trimmed(&String::from_utf8_lossy(body)), &mut found);

@@ -51,6 +51,7 @@ fn check_signed(service: &str, rest: &str) {
         region: "eu-west-1".to_owned(),
         service: service.to_owned(),
         keys: AwsKeys::Secret(ObjectRef::default()),
+        role: None,
     };
     let endpoint = Endpoint {
         name: "api".to_owned(),

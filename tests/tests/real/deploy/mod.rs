@@ -9,6 +9,7 @@ mod cluster_only;
 pub mod example;
 mod kustomize;
 mod least_privilege;
+mod logins;
 mod node;
 mod one_file;
 mod operators;

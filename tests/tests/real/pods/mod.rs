@@ -5,6 +5,7 @@ mod charts;
 mod confinement;
 mod containers;
 mod kept_rows;
+mod logins;
 mod migrations;
 mod node;
 mod postgres;

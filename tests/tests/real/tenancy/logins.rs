@@ -222,7 +222,7 @@ async fn a_team_logs_in_only_within_its_grants() -> Result<()> {
 
     for (place, header, form) in [
         ("Header", "Basic YSUzQWI6YyUyQmQ=", ""),
-        ("Body", "", "&client_id=a%3Ab&client_secret=c%2Bd"),
+        ("Body", "", "client_id=a%3Ab&client_secret=c%2Bd&"),
     ] {
         let bodies = team
             .bodies(oauth2(&api, "token", place), &[get("a"), get("b")])
@@ -231,7 +231,7 @@ async fn a_team_logs_in_only_within_its_grants() -> Result<()> {
         let login = [
             "/token",
             header,
-            &format!("grant_type=client_credentials&scope=r+w{form}&p=%26"),
+            &format!("{form}grant_type=client_credentials&p=%26&scope=r+w"),
         ];
         let (first, second) = ("Bearer hunter-1", "Bearer hunter-2");
         assert_eq!(

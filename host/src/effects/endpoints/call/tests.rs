@@ -8,15 +8,14 @@ use configurator_core::authorization::{Caller, authorize};
 use configurator_core::capability::Capabilities;
 use configurator_core::ceiling::Ceiling;
 use configurator_core::endpoint::Endpoint;
-use configurator_core::endpoint::login::{AccountToken, OAuth2};
 use configurator_core::result::HttpResponse;
-use configurator_core::service_account::ServiceAccount;
 use configurator_sinks::Sink;
 use kube::client::Body;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 
 use super::*;
+use crate::declaration::login_of;
 
 /// The facts that the API server reports, and the requests that the HTTP servers have received.
 struct Servers {
@@ -132,9 +131,9 @@ async fn after_change(login: &Login, (fact, value): (&str, Value), seconds: u64)
 
 #[tokio::test(start_paused = true)]
 async fn a_token_ends_with_its_secret_or_its_consent() {
-    let mut login = OAuth2::default();
-    (login.server.url, login.secret.namespace, login.secret.name) =
-        ("https://id".into(), "a".into(), "s".into());
+    let login = login_of("oauth2: {tokenUrl: 'https://id', secret: {name: s}}")
+        .unwrap()
+        .unwrap();
     for (change, expected) in [
         (("secret", json!("YQ==")), r#"["https://api"] ok"#),
         (
@@ -147,25 +146,19 @@ async fn a_token_ends_with_its_secret_or_its_consent() {
             "[] the endpoint a: the Secret",
         ),
     ] {
-        let found = after_change(&Login::OAuth2(login.clone()), change, 30).await;
+        let found = after_change(&login, change, 30).await;
         assert!(found.starts_with(expected), "{found}");
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn the_token_of_an_account_fails_closed() {
-    let account = ServiceAccount {
-        namespace: "a".into(),
-        name: "b".into(),
-    };
-    let login = Login::ServiceAccountToken(AccountToken {
-        account: account.clone(),
-        audience: "shop".into(),
-    });
+    let login = "serviceAccountToken: {serviceAccount: {name: b}, audience: shop}";
+    let login = login_of(login).unwrap().unwrap();
     for (change, seconds, reason) in [
         (("role", json!(false)), 30, "no role"),
         (
-            ("host", json!(account.user())),
+            ("host", json!("system:serviceaccount:shop:b")),
             600,
             "the host's own identity",
         ),

@@ -4,11 +4,13 @@ use std::time::Duration;
 
 use configurator_cluster::impersonation::acting_as;
 use configurator_cluster::objects::{describe_error, is_allowed};
+use configurator_core::endpoint::exchange::Annotations;
 use configurator_core::endpoint::login::AccountToken;
 use configurator_core::fault::{Fault, FaultKind};
 use configurator_core::service_account::ServiceAccount;
 use k8s_openapi::api::authentication::v1::{SelfSubjectReview, TokenRequest, TokenRequestSpec};
 use k8s_openapi::api::authorization::v1::ResourceAttributes;
+use k8s_openapi::api::core::v1 as core;
 use kube::api::PostParams;
 use kube::{Api, Client};
 
@@ -21,7 +23,9 @@ const REVIEW_TIMEOUT: Duration = Duration::from_secs(5);
 /// Returns a new token and its lifetime.
 pub(super) async fn request(
     attempt: &Attempt,
-    AccountToken { account, audience }: &AccountToken,
+    AccountToken {
+        account, audience, ..
+    }: &AccountToken,
 ) -> Result<(String, Option<Duration>), Fault> {
     let forbidden = |message: String| Err(Fault::new(FaultKind::ResourcePermission, message));
     if user_of(&attempt.host).await? == account.user() {
@@ -50,6 +54,40 @@ pub(super) async fn request(
         )));
     }
     Ok((token, Some(Duration::from_secs(LIFETIME_SECONDS.into()))))
+}
+
+/// Continues the message about a refusal with what the receiver must trust.
+pub(super) fn claims_of(
+    AccountToken {
+        account, audience, ..
+    }: &AccountToken,
+) -> String {
+    format!(
+        "; the token has the subject {} and the audience {audience}",
+        account.user()
+    )
+}
+
+/// Returns the uid of a ServiceAccount, and the annotations that the login uses.
+pub(in crate::effects::endpoints) async fn read_account(
+    client: &Client,
+    AccountToken {
+        account,
+        annotations,
+        ..
+    }: &AccountToken,
+) -> Result<(String, Annotations), String> {
+    let api = Api::<core::ServiceAccount>::namespaced(client.clone(), &account.namespace);
+    let found = tokio::time::timeout(REVIEW_TIMEOUT, api.get_opt(&account.name))
+        .await
+        .map_err(|_| format!("cannot read the {account} within {REVIEW_TIMEOUT:?}"))?
+        .map_err(|error| format!("cannot read the {account}: {}", describe_error(&error)))?
+        .ok_or_else(|| {
+            format!("the {account} does not exist; create it to let the operator log in as it")
+        })?;
+    let mut all = found.metadata.annotations.unwrap_or_default();
+    all.retain(|name, _| annotations.contains(name));
+    Ok((found.metadata.uid.unwrap_or_default(), all))
 }
 
 async fn user_of(client: &Client) -> Result<String, Fault> {

@@ -30,7 +30,7 @@ impl Scene {
     async fn token(&self, refused: Option<&Arc<Token>>) -> Result<Arc<Token>, Fault> {
         let log_in = || {
             self.logins.lock().push(self.start.elapsed().as_secs());
-            let token = Token::Bearer(self.logins.lock().len().to_string());
+            let token = Token::Bearer(self.logins.lock().len().to_string(), Vec::new());
             future::ready(self.response.clone().map(|lifetime| (token, lifetime))).boxed()
         };
         self.session.token(refused, log_in).await
@@ -39,7 +39,7 @@ impl Scene {
     async fn token_at(&self, second: u32) -> String {
         tokio::time::sleep_until(self.start + second * SECOND).await;
         match self.token(None).await.as_deref() {
-            Ok(Token::Bearer(token)) => token.clone(),
+            Ok(Token::Bearer(token, _)) => token.clone(),
             _ => "none".into(),
         }
     }
@@ -55,7 +55,7 @@ async fn requests_share_a_login_that_outlives_the_first_of_them() {
     assert!(
         renewed
             .iter()
-            .all(|token| matches!(token.as_deref(), Ok(Token::Bearer(token)) if token == "2"))
+            .all(|token| matches!(token.as_deref(), Ok(Token::Bearer(token, _)) if token == "2"))
     );
     assert_eq!(*scene.logins.lock(), [0, 0]);
 }
@@ -129,7 +129,7 @@ async fn sessions_are_separate_and_bounded_for_each_namespace() {
     let sessions = Sessions::new(SECOND);
     let get = |[namespace, configurator, account, secret]: [&str; 4]| {
         let (mut endpoint, mut secrets) = (Endpoint::default(), LoginSecrets::default());
-        (endpoint.configurator.name, secrets.client.1) = (configurator.into(), secret.into());
+        (endpoint.configurator.name, secrets.account) = (configurator.into(), secret.into());
         let scope = Scope {
             partition: Partition::of_namespace(namespace, "uid"),
             service_account: Some(ServiceAccount {

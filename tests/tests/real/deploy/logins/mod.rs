@@ -1,0 +1,7 @@
+//! The logins of endpoints, with the program, the printed roles and the tokens of a real API server.
+
+mod cloud;
+mod flows;
+mod site;
+mod teams;
+mod vendors;
