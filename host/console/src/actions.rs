@@ -114,6 +114,7 @@ pub(crate) async fn for_configurator(reader: &Reader, configurator: &Configurato
             .map(|rehearsal| rehearsal.summary())
             .unwrap_or_default();
         let question = match rollout.held_step {
+            Some(_) if rollout.step == rollout.steps => format!("Promote {}?", rollout.revision),
             Some(step) => format!("Start step {step} of {}?", rollout.revision),
             None => format!("Roll out {}? {summary}.", rollout.revision),
         };

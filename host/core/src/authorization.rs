@@ -44,6 +44,7 @@ pub struct AuthorizedOperation {
     required_verb: Option<KubernetesVerb>,
     namespace: String,
     readable: ReadAccess,
+    only_reads: bool,
 }
 
 /// The parts of a response that the `get` rules let a handler see.
@@ -149,6 +150,7 @@ fn authorize_as(
     let mut kubernetes = None;
     let mut endpoint = None;
     let mut operation = operation.clone();
+    let only_reads = crate::effect::only_reads(&operation);
     let readable = match &mut operation {
         Operation::Kubernetes(request) => {
             let mut call = KubernetesCall::prepare(request, caller.field_manager, caller.effect)
@@ -228,6 +230,7 @@ fn authorize_as(
         required_verb: verb,
         namespace: caller.namespace.to_owned(),
         readable,
+        only_reads,
     })
 }
 
@@ -281,6 +284,13 @@ pub fn check_all_rules(
 }
 
 impl AuthorizedOperation {
+    /// Returns whether it is an HTTP request or a command that [only reads](crate::effect::only_reads). The operation itself has lost the
+    /// handler's mark.
+    #[must_use]
+    pub const fn only_reads(&self) -> bool {
+        self.only_reads
+    }
+
     /// Returns the operation. The Kubernetes API receives [`kubernetes`](Self::kubernetes) instead. All other servers receive this value.
     #[must_use]
     pub fn operation(&self) -> &Operation {

@@ -75,8 +75,8 @@ pub struct Cohort {
     pub name: Arc<str>,
     /// The start of the step, if the rollout has stages.
     pub since: Option<Timestamp>,
-    /// The shortest delay that a handler asks for while it waits for nothing, or zero if no rehearsal has shown that.
-    pub recurrence: Duration,
+    /// True if a rehearsal has found every object at rest.
+    pub was_at_rest: bool,
 }
 
 impl Cohort {
@@ -104,7 +104,7 @@ impl From<Fraction> for Cohort {
             excused: Arc::default(),
             name: Arc::default(),
             since: None,
-            recurrence: Duration::ZERO,
+            was_at_rest: false,
         }
     }
 }

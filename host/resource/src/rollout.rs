@@ -157,7 +157,7 @@ pub struct RolloutStatus {
     /// The number of steps.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub steps: Option<u8>,
-    /// The number of the step that waits for its own approval.
+    /// The number of the step that waits for its own approval. The number after the last step stands for the promotion.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub held_step: Option<u8>,
     /// The percentage of the objects that the hashes of their uids select for the revision.
@@ -227,9 +227,12 @@ pub struct RehearsalStatus {
     /// The number of objects that fail on the revision that they run, because the capabilities no longer allow one of its requests.
     #[serde(skip_serializing_if = "is_zero")]
     pub denied: u32,
-    /// The shortest delay that a handler asks for while it waits for nothing, up to a month. Absent if the plans do not tell.
+    /// The number of objects whose upgrade goes on at a time that no plan can tell. Each step then waits for an approval.
     #[serde(skip_serializing_if = "is_zero")]
-    pub recurrence_seconds: u32,
+    pub deferred: u32,
+    /// The number of objects whose plan ends early on the revision that they run, as that of a machine in an active phase does.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub busy: u32,
     /// The effects, the gravest first. An object can have several.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub effects: Vec<EffectStatus>,

@@ -21,6 +21,7 @@ use super::{PreviewConfigurator, PreviewError};
 use crate::effects::dry_run::{Answers, snapshot_client};
 use crate::host_context::HostContext;
 use crate::rollout::stages::MAX_UIDS;
+use crate::run::object_status::conditions::closed_gate;
 
 /// The number of objects that the host plans concurrently. Each sends one request at a time.
 const CONCURRENCY: usize = 4;
@@ -112,8 +113,10 @@ impl Rehearsal {
         let findings = stream::iter(owners).map(|(name, uid, object)| async move {
             let finding = match object {
                 Ok(object) => {
-                    self.compare(new, &Owner::stored(object.to_value(), WatchEvent::Resync))
-                        .await
+                    let owner = Owner::stored(object.to_value(), WatchEvent::Resync);
+                    let [mut stable, new] = self.plan_both(new, &owner).await;
+                    stable.waits |= closed_gate(&object).is_some();
+                    Finding::of(&stable, &new)
                 }
                 Err(_) => Finding::of(&lost(), &lost()),
             };
@@ -142,7 +145,7 @@ impl Rehearsal {
         }
     }
 
-    async fn compare(&self, new: &PreviewConfigurator, owner: &Owner) -> Finding {
+    async fn plan_both(&self, new: &PreviewConfigurator, owner: &Owner) -> [Plan; 2] {
         let mut delays = RETRY_DELAYS.into_iter();
         loop {
             let [stable, new] = self.plan([self.running(owner.uid()).0, new], owner).await;
@@ -151,7 +154,7 @@ impl Rehearsal {
                 .filter(|_| [&stable.end, &new.end].contains(&&End::Outage))
             {
                 Some(delay) => self.host.clock.sleep(delay).await,
-                None => return Finding::of(&stable, &new),
+                None => return [stable, new],
             }
         }
     }
@@ -177,7 +180,7 @@ impl Rehearsal {
         // A handler may note the time, and act in whichever run comes after its wait.
         if let ([_, new], [_, runner]) = (&plans[..], &runners[..])
             && new.end == End::Complete
-            && runner.has_left_traces()
+            && runner.may_act_later()
         {
             for (plan, runner) in plans.iter_mut().zip(&runners) {
                 match tokio::time::timeout(TIMEOUT, Box::pin(runner.rehearse_later())).await {
@@ -227,9 +230,8 @@ fn status_of(summary: &Summary, steps: usize) -> RehearsalStatus {
         unchanged: summary.unchanged,
         broken: summary.broken,
         denied: summary.denied,
-        recurrence_seconds: (summary.recurrence)
-            .and_then(|it| it.as_secs().try_into().ok())
-            .unwrap_or(0),
+        deferred: summary.deferred,
+        busy: summary.busy,
         effects: effects.collect(),
         first: summary.first().take(MAX_UIDS).map(str::to_owned).collect(),
         failing: summary.failing.iter().take(MAX_UIDS).cloned().collect(),

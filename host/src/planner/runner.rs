@@ -14,7 +14,7 @@ use configurator_core::plan::Failure;
 use configurator_core::restore::Verdict;
 use configurator_core::retry::Attempts;
 use configurator_core::rollout::rehearsal::{End, Plan};
-use configurator_core::run::{Call, Chain, Run, RunMember, RunStart, Step};
+use configurator_core::run::{Call, Chain, Run, RunMember, RunOrigin, RunStart, Step};
 use configurator_core::time::Timestamp;
 use configurator_guest::log::no_log;
 use configurator_guest::module::Module;
@@ -329,6 +329,7 @@ impl<'a> Runner<'a> {
             return Ok(());
         }
         let (mut run, step) = Run::start(start, self.now());
+        run.set_origins(self.sight.lock().tick.take().map(RunOrigin::of_tick));
         self.drive(&mut run, step, owner).await?;
         self.sight.lock().requeue = run.requeue_at().map(|due| due.since(self.now()));
         Ok(())

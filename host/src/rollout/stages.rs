@@ -208,6 +208,16 @@ impl Stages {
     /// Proposes the stage after the one that this host has entered, unless that waits for an approval or for its objects.
     pub(crate) fn propose_next(&mut self, now: Timestamp) {
         let next = self.stage().next(self.steps.len());
+        if let Stage::Step(passed) = self.stage()
+            && self.is_deferred()
+            && self.approved_step() <= Some(passed)
+        {
+            self.proposed.held_step = u8::try_from(passed + 1).ok();
+            return self.hold(&format!(
+                "waits for approval to leave step {passed} of {}, because the handlers may go on later, and the hosts cannot tell when they have finished",
+                self.steps.len()
+            ));
+        }
         if let Stage::Step(number) = next
             && let Some(step) = self.step(number).cloned()
         {
@@ -226,6 +236,12 @@ impl Stages {
         self.propose(next);
         self.fill();
         self.proposed.since = self.proposed.step.map(|_| now.to_string());
+    }
+
+    /// Returns whether only a person can tell that the objects of a step have finished their upgrade.
+    fn is_deferred(&self) -> bool {
+        let mut both = (self.spec().rehearse.iter()).zip(&self.proposed.rehearsal);
+        both.any(|(spec, found)| found.deferred > 0 && spec.hold_on.contains(&EffectSpec::Unknown))
     }
 
     /// Gives the canary another object.
@@ -275,9 +291,7 @@ impl Stages {
             added: Arc::new(entered.added.iter().cloned().collect()),
             excused: Arc::new(entered.excused.iter().cloned().collect()),
             since: since.and_then(|since| since.parse().ok()),
-            recurrence: (entered.rehearsal.as_ref()).map_or(Duration::ZERO, |it| {
-                Duration::from_secs(it.recurrence_seconds.into())
-            }),
+            was_at_rest: (entered.rehearsal.as_ref()).is_some_and(|it| it.busy == 0),
         })
     }
 
@@ -379,6 +393,12 @@ impl Stages {
 /// Returns the summary of a rehearsal, and what a person must know before approving it.
 fn explanation(rehearsal: &RehearsalStatus) -> String {
     let mut text = rehearsal.summary();
+    if rehearsal.deferred > 0 {
+        let objects = counted(rehearsal.deferred, "object");
+        text += &format!(
+            ". The handlers may go on later for {objects}, so each step will wait for you"
+        );
+    }
     if rehearsal.denied > 0 {
         let objects = counted(rehearsal.denied, "object");
         text += &format!(

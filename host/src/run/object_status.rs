@@ -1,6 +1,6 @@
 //! Writes the status of a watched object: the fields that handlers return, and the conditions of `spec.statusConditions`.
 
-mod conditions;
+pub(crate) mod conditions;
 mod conflicts;
 pub(crate) mod released;
 

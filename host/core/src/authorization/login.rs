@@ -19,6 +19,7 @@ impl AuthorizedOperation {
             kubernetes: None,
             endpoint: Some(call),
             required_verb: None,
+            only_reads: false,
             namespace: String::new(),
             readable: ReadAccess::All,
         })

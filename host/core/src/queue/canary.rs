@@ -7,6 +7,7 @@ use super::Queue;
 use super::batches::{Lane, RunUnit};
 use super::object_state::Work;
 use crate::canary::{Cohort, position};
+use crate::document::Document;
 use crate::request::ObjectRef;
 use crate::rollout::stage::Spare;
 use crate::run::Chain;
@@ -28,6 +29,8 @@ pub struct CohortObject<'a> {
     pub key: &'a ObjectRef,
     /// The uid.
     pub uid: &'a str,
+    /// The object as the watch has last shown it.
+    pub object: &'a Document,
     /// True if the canary handles it.
     pub is_inside: bool,
     /// True if it fails on the stable revision, and in no other way since.
@@ -71,6 +74,7 @@ impl<R> Queue<R> {
             Some(CohortObject {
                 key,
                 uid: &live.uid,
+                object: &live.object,
                 is_inside: live.is_canary,
                 is_broken: live.health.is_broken(),
                 is_failing: live.health.is_failing(),

@@ -95,8 +95,6 @@ pub enum End {
 
 /// How far a plan or a step follows the requeues of a handler that may never stop asking.
 pub const HORIZON: Duration = Duration::from_mins(10);
-/// The time after which no handler still waits for anything.
-pub const MUCH_LATER: Duration = Duration::from_hours(30 * 24);
 
 /// The group, the resource, the namespace and the name of a Kubernetes object.
 pub type Place = [String; 4];
@@ -108,13 +106,11 @@ pub struct Sequel {
     pub requeue: Option<Duration>,
     /// True if a run has asked an outside server or a container.
     pub asks_outside: bool,
-    /// True if the handlers would go on with the answer to a request that the plan has not sent.
-    pub has_unsent: bool,
     /// The objects that the plan has read, and has not changed.
     pub read: BTreeSet<Place>,
     /// The objects that it has changed.
     pub changed: BTreeSet<Place>,
-    /// The plan of a run [much later](MUCH_LATER), such as a resync, if the upgrade leaves any trace.
+    /// The plan of a run much later, such as a resync or a tick.
     pub later: Option<Box<Plan>>,
 }
 
@@ -148,7 +144,12 @@ impl Plan {
     /// Returns whether the plan writes a field that the other one does not, or ends worse. Values do not count.
     fn exceeds(&self, other: Option<&Self>) -> bool {
         let is_shared = |write: &Write| {
-            let twins = || other.iter().flat_map(|it| twins(it, write, write.verb));
+            // A new object may have a generated name.
+            let is_twin = |it: &&Write| {
+                (it.verb, &it.kind) == (write.verb, &write.kind)
+                    && (it.object == write.object || it.verb == Verb::Create)
+            };
+            let twins = || other.iter().flat_map(|it| &it.writes).filter(is_twin);
             twins().next().is_some()
                 && (write.fields.keys()).all(|path| twins().any(|it| it.fields.contains_key(path)))
         };
@@ -156,20 +157,6 @@ impl Plan {
             |other: &Self| other.end != End::Complete && other.end.failure() == self.end.failure();
         !self.writes.iter().all(is_shared)
             || self.end != End::Complete && !other.is_some_and(ends_alike)
-    }
-
-    /// Returns the shortest delay that the handlers ask for while they wait for nothing, here or on the `stable` revision. It is zero if
-    /// the plans do not tell.
-    fn recurrence(&self, stable: &Self) -> Duration {
-        let at_rest = self.sequel.later.as_deref().unwrap_or(self);
-        let is_unknown = matches!(stable.end, End::Incomplete | End::Outage)
-            || self.end == End::Outage
-            || at_rest.sequel.has_unsent;
-        let delays = [stable, at_rest].map(|it| it.sequel.requeue.unwrap_or(MUCH_LATER));
-        match is_unknown {
-            true => Duration::ZERO,
-            false => delays.into_iter().fold(MUCH_LATER, Duration::min),
-        }
     }
 }
 
@@ -197,8 +184,10 @@ pub struct Finding {
     is_unready: bool,
     /// True if that revision lacks a permission.
     is_denied: bool,
-    /// See [`Summary::recurrence`].
-    recurrence: Duration,
+    /// See [`Summary::deferred`].
+    is_deferred: bool,
+    /// See [`Summary::busy`].
+    is_busy: bool,
     /// See [`Sequel::read`].
     read: BTreeSet<Place>,
     /// What the new revision changes, if it has an effect.
@@ -213,7 +202,7 @@ impl Finding {
         let mut finding = Self {
             is_unready: stable.waits || matches!(stable.end, End::Failed { .. }),
             is_denied: matches!(stable.end, End::Failed { kind, .. } if kind == denial),
-            recurrence: new.recurrence(stable),
+            is_busy: matches!(stable.end, End::Incomplete | End::Outage),
             ..Self::default()
         };
         let has_fewer = |write: &Write| {
@@ -245,10 +234,10 @@ impl Finding {
         let has_effects = !finding.effects.is_empty();
         finding.read.clone_from(&new.sequel.read);
         (finding.changed).extend(new.sequel.changed.iter().filter(|_| has_effects).cloned());
+        finding.is_deferred = matches!(new.end, End::Complete | End::Incomplete)
+            && new.sequel.waits(&stable.sequel, has_effects);
         match &new.end {
-            End::Complete if new.sequel.waits(&stable.sequel, has_effects) => {
-                finding.add(Effect::Unknown, "", []);
-            }
+            End::Complete if finding.is_deferred => finding.add(Effect::Unknown, "", []),
             End::Complete => {}
             End::Incomplete | End::Outage => finding.add(Effect::Unknown, "", []),
             end if end.failure() == stable.end.failure() => {
@@ -406,8 +395,10 @@ pub struct Summary {
     pub denied: u32,
     /// The uids of the objects that only the new revision fails for.
     pub failing: BTreeSet<String>,
-    /// The shortest delay that a handler asks for while it waits for nothing.
-    pub recurrence: Option<Duration>,
+    /// The objects whose upgrade goes on at a time that no plan can tell.
+    pub deferred: u32,
+    /// The objects whose plan ends early on the revision that they run, as that of a machine in an active phase does.
+    pub busy: u32,
     groups: BTreeMap<Topic, Group>,
     /// The uid of each object that the new revision takes from the stable one, after its fitness for a step.
     changed: BTreeSet<(bool, Option<Effect>, Rank, String)>,
@@ -419,11 +410,8 @@ impl Summary {
     /// Counts the object with this name and uid.
     pub fn add(&mut self, (name, uid): (&str, &str), running: Running, finding: Finding) {
         self.objects += 1;
-        self.recurrence = self
-            .recurrence
-            .into_iter()
-            .chain([finding.recurrence])
-            .min();
+        self.deferred += u32::from(finding.is_deferred);
+        self.busy += u32::from(finding.is_busy);
         self.broken += u32::from(finding.is_broken);
         self.denied += u32::from(finding.is_denied);
         self.unchanged += u32::from(finding.effects.is_empty() && !finding.is_broken);

@@ -43,19 +43,18 @@ pub struct Spare {
 pub enum Rest {
     /// It is complete.
     Reached,
-    /// Its handler asks for another run, and may always do so.
+    /// Its handler asks for another run, or its machine is in an active phase, and that may always be so.
     Doubtful,
-    /// Its handler waits for something.
+    /// Its machine has yet to finish its phase.
     Pending,
 }
 
 impl Rest {
-    /// Judges an object whose work goes on after a delay. See [`Cohort::recurrence`](crate::canary::Cohort::recurrence).
+    /// Judges an object whose work goes on after a delay. `awaits_phases` is true for a machine that usually is at rest.
     #[must_use]
-    pub fn of(goes_on_after: Option<Duration>, recurrence: Duration) -> Self {
+    pub fn of(goes_on_after: Option<Duration>, awaits_phases: bool) -> Self {
         match goes_on_after {
-            // Periods may have some jitter.
-            Some(delay) if delay < recurrence / 2 => Self::Pending,
+            Some(_) if awaits_phases => Self::Pending,
             Some(delay) if delay <= HORIZON => Self::Doubtful,
             _ => Self::Reached,
         }

@@ -53,6 +53,16 @@ pub struct RunOrigin {
 }
 
 impl RunOrigin {
+    /// Returns the origin of a planned run at a tick.
+    #[must_use]
+    pub fn of_tick(time: Timestamp) -> Self {
+        Self {
+            trigger: RunTrigger::Tick { time },
+            period: Some(time),
+            ..Self::default()
+        }
+    }
+
     /// Returns the latest tick that the object has lived through, whatever has started this run.
     #[must_use]
     pub const fn last_tick(&self) -> Option<Timestamp> {

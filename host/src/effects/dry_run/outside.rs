@@ -5,7 +5,6 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use configurator_core::authorization::AuthorizedOperation;
 use configurator_core::backoff::RetryPolicy;
-use configurator_core::effect::only_reads;
 use configurator_core::fault::Fault;
 use configurator_core::request::Operation;
 use configurator_core::result::SinkResponse;
@@ -41,7 +40,7 @@ impl Sink for OutsideSink {
         scope: &Scope,
     ) -> Result<SinkResponse, Fault> {
         let asked = operation.operation();
-        if !only_reads(asked) {
+        if !operation.only_reads() {
             return self.dry.execute(operation, scope).await;
         }
         let Some(real) = &self.real else {

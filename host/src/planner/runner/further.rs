@@ -9,17 +9,22 @@ use std::time::Duration;
 
 use configurator_core::effect::only_reads;
 use configurator_core::handler::{HandlerInput, HandlerOutput, WatchEvent};
+use configurator_core::queue::schedule::Calendar as _;
 use configurator_core::request::Operation;
 use configurator_core::rollout::outlook::{Foresight, Outlook};
-use configurator_core::rollout::rehearsal::{HORIZON, MUCH_LATER, Plan, Sequel};
+use configurator_core::rollout::rehearsal::{HORIZON, Plan, Sequel};
+use configurator_core::time::Timestamp;
 use serde_json::Value;
 
 use super::{Owner, Runner, StopReason};
+use crate::declaration::schedule::CronCalendar;
 use crate::effects::dry_run::{Mark, OpenEnd, name_of};
 use crate::telemetry::redaction::results_in;
 
 /// The most runs in a row, and the most rounds of assumptions.
 const MAX_RUNS: usize = 6;
+/// The time after which no handler still waits for anything.
+const MUCH_LATER: Duration = Duration::from_hours(30 * 24);
 /// The resources whose objects come and go with the Pods of a workload or a Job. No plan can show them.
 const DERIVED: [&str; 4] = ["pods", "replicasets", "endpoints", "endpointslices"];
 
@@ -42,6 +47,8 @@ pub(super) struct Sight {
     reads_derived: bool,
     /// True if a machine has done more than its upkeep. The next turn would start from its stored state, so there is none.
     pub(super) has_moved: bool,
+    /// The tick that starts the next run.
+    pub(super) tick: Option<Timestamp>,
     /// True after the first run.
     pub(super) is_further: bool,
 }
@@ -148,16 +155,19 @@ impl Runner<'_> {
         end
     }
 
-    /// Returns whether the plan has left anything for a later run to react to.
-    pub(in crate::planner) fn has_left_traces(&self) -> bool {
-        self.sight.lock().has_left_traces
+    /// Returns whether the plan has left anything for a later run to react to, or a schedule will start one.
+    pub(in crate::planner) fn may_act_later(&self) -> bool {
+        self.sight.lock().has_left_traces || self.loaded.configurator.watch.schedule.is_some()
     }
 
-    /// Continues a [rehearsed](Self::rehearse) plan with the runs that start much later, as at a resync.
+    /// Continues a [rehearsed](Self::rehearse) plan with the runs that start much later: at a tick of the schedule, or else at a resync.
     pub(in crate::planner) async fn rehearse_later(&self) -> Plan {
         let (owner, mut end) = (self.sight.lock().owner.take(), Ok(()));
         if let Some(mut owner) = owner.filter(|_| !self.is_at_end()) {
-            *self.now.lock() = self.started_at.after(MUCH_LATER);
+            let later = self.started_at.after(MUCH_LATER);
+            let schedule = self.loaded.configurator.watch.schedule.as_ref();
+            let tick = schedule.and_then(|it| CronCalendar::parse(it).ok()?.next_after(later));
+            (*self.now.lock(), self.sight.lock().tick) = (tick.unwrap_or(later), tick);
             let first = self.run_again(&owner).await;
             end = match first.end {
                 Ok(()) => self.settle(&mut owner, first.has_written).await.end,
@@ -190,7 +200,6 @@ impl Runner<'_> {
         Sequel {
             requeue: sight.requeue,
             asks_outside: sight.asks_outside,
-            has_unsent: self.journal.has_unsent(),
             read,
             changed,
             later: None,

@@ -7,6 +7,8 @@ use configurator_core::plan::{Failure, Plan};
 use configurator_core::rollout::steps::Trial;
 use configurator_core::run::{Call, Finish, Pause, Run, SetOutcome, SetRequest, Step};
 use configurator_core::time::Timestamp;
+use configurator_guest::module::Module;
+use configurator_guest::origin::add_triggers;
 use configurator_sinks::response_budget::{PausedResponses, RunResponses};
 
 use super::{Owner, Runner, StopReason};
@@ -85,8 +87,16 @@ impl Performer for PreviewRun<'_> {
         self.redactor = Arc::new(self.runner.journal.redactor());
     }
 
-    async fn call_handler(&mut self, call: Box<Call>) -> Next<Self::End> {
+    async fn call_handler(&mut self, mut call: Box<Call>) -> Next<Self::End> {
         let runner = self.runner;
+        if self
+            .run
+            .origins()
+            .any(|origin| origin.last_tick().is_some())
+            && let Some(module) = self.run.called_module().get::<Module>()
+        {
+            add_triggers(&mut call.input, self.run, &module);
+        }
         let result = match runner.call(self.run, &call).await {
             Ok(result) => result,
             Err(reason) => return Next::Break(Err(reason)),

@@ -1,7 +1,9 @@
 //! The conditions that the host keeps on a watched object. They follow kstatus, which kubectl, Flux and Helm use to wait for an object.
 
 use configurator_cluster::objects::{items, text};
+use configurator_core::document::Document;
 use configurator_core::time::Timestamp;
+use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use crate::run::progress::{Progress, abridged};
@@ -17,6 +19,19 @@ fn unmet<'a>(status: &'a Value, name: &str) -> Option<&'a Value> {
     let mut conditions = items(status, "/conditions").iter();
     conditions
         .find(|condition| text(condition, "/type") == name && text(condition, "/status") != "True")
+}
+
+/// Returns the condition with which a handler says that its object is not ready.
+pub(crate) fn closed_gate(object: &Document) -> Option<Value> {
+    // Few objects have one, so this spares parsing the others.
+    let has = |part: &str| object.as_str().contains(part);
+    (has(GATE) && (has(r#""False""#) || has(r#""Unknown""#))).then_some(())?;
+    unmet(&object.read::<WithStatus>().ok()?.status, GATE).cloned()
+}
+
+#[derive(Deserialize)]
+struct WithStatus {
+    status: Value,
 }
 
 /// Returns whether a handler's status denies `Ready` in a way that has no effect. A copy of the host's conditions has `Reconciling` too.

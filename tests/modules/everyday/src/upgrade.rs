@@ -2,8 +2,11 @@
 
 use std::time::Duration;
 
+use configurator_sdk::http::Http;
 use configurator_sdk::kubernetes::{CONFIG_MAP, POD};
-use configurator_sdk::{Cluster, DesiredEntry, DesiredSet, HandlerError, OnImmutable, Output};
+use configurator_sdk::{
+    Cluster, DesiredEntry, DesiredSet, HandlerError, OnImmutable, Output, Trigger,
+};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -84,14 +87,10 @@ pub fn upgrade(owner: Value, cluster: &Cluster) -> Result<Output, HandlerError> 
             stamp = text(other.as_ref(), "/data/setting").unwrap_or_default();
         }
         // `ticks` and `polls` run every five seconds, whether or not they wait for something. `idles` leaves its next run to others.
-        // `lingers` waits for twenty minutes, and otherwise runs every five.
-        "drains" | "ticks" | "polls" | "idles" | "lingers" => {
+        "drains" | "ticks" | "polls" | "idles" => {
             let stored = cluster.member("page")?;
             let now = &cluster.input().context.now;
-            let minute = match habit == "lingers" {
-                true => (now.as_str() >= "2026-01-01T00:20").to_string(),
-                false => now.get(..16).unwrap_or_default().to_owned(),
-            };
+            let minute = now.get(..16).unwrap_or_default().to_owned();
             let is_known = text(stored.as_ref(), "/data/next").as_ref() == Some(&image);
             let since = text(stored.as_ref(), "/data/since").filter(|_| is_known);
             let since = since.unwrap_or(minute.clone());
@@ -103,12 +102,9 @@ pub fn upgrade(owner: Value, cluster: &Cluster) -> Result<Output, HandlerError> 
             let web = cluster.member("web")?;
             let running = text(web.as_ref(), "/spec/template/spec/containers/0/image");
             image = running.filter(|_| !is_done).unwrap_or(image);
-            output = match (&*habit, image == revision.image) {
-                ("idles", _) | ("drains", true) => output,
-                ("lingers", true) => output.again_after(Duration::from_mins(5)),
-                ("lingers", false) => output.again_after(Duration::from_mins(1)),
-                _ => output.again_after(Duration::from_secs(5)),
-            };
+            if habit != "idles" && (image != revision.image || habit != "drains") {
+                output = output.again_after(Duration::from_secs(5));
+            }
         }
         "lists" => {
             set.push(job(&format!("{name}-{}", revision.setting), "migrate"));
@@ -121,6 +117,27 @@ pub fn upgrade(owner: Value, cluster: &Cluster) -> Result<Output, HandlerError> 
         {
             return Err(HandlerError::fatal("the license has expired"));
         }
+        "objects" => {
+            let status = if revision.setting == "0" {
+                "True"
+            } else {
+                "False"
+            };
+            let gate =
+                json!({"type": "configurator.dev/Ready", "status": status, "reason": "Migrating"});
+            output = output.status(json!({"conditions": [gate]}));
+        }
+        "nightly" => {
+            data = json!({});
+            if matches!(cluster.trigger(), Trigger::Tick { .. }) && revision.setting != "0" {
+                data = json!({"night": "yes"});
+            }
+        }
+        "recurs" => output = output.again_after(Duration::from_mins(5)),
+        "queries" => {
+            drop(cluster.send("find", Http::post("https://api.example/find").only_reads())?)
+        }
+        "mints" => drop(cluster.send("mint", Http::get("https://api.example/user").writes())?),
         "asks" => drop(cluster.fetch("https://api.example/version")?),
         "copies" => drop(cluster.member::<Value>("web")?),
         _ => {}

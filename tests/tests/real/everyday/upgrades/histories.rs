@@ -252,7 +252,7 @@ async fn the_summary_shows_what_later_runs_do() -> Result<()> {
         ("plain", Revision { replicas: 1, ..FIRST }, "1 restarts a Deployment (/spec/replicas)".to_owned()),
     ] {
         let message = summary_of(&[habit], revision).await?;
-        if !message.contains(&format!("0 unchanged; {summary}. To roll")) {
+        if !message.contains(&format!("0 unchanged; {summary}. T")) {
             wrong.push(format!("{habit}: {message}"));
         }
     }
@@ -302,4 +302,24 @@ async fn both_revisions_share_a_read_and_supplied_files_send_none_unless_asked()
         assert_eq!((take(), has_restart), (sends_reads.into(), sends_reads));
     }
     site.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_mark_of_a_request_decides_whether_a_rehearsal_sends_it() -> Result<()> {
+    let spec = |revision: Revision| {
+        let mut spec = revision.spec();
+        spec["capabilities"]["http"][0]["methods"] = json!(["GET", "POST"]);
+        spec
+    };
+    for (habit, count) in [("queries", 1), ("mints", 0)] {
+        let site = start(0, 1, &[habit]).await?;
+        site.declare(&spec(FIRST)).await?;
+        site.pass(30).await?;
+        site.server.0.store(0, Ordering::Relaxed);
+        site.declare(&spec(Revision { image: 1, ..FIRST })).await?;
+        site.until("/rollout/stage", "Held").await?;
+        assert_eq!(site.server.0.load(Ordering::Relaxed), count, "{habit}");
+        site.stop().await?;
+    }
+    Ok(())
 }

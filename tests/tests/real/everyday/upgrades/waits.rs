@@ -17,6 +17,11 @@ const BROKEN: Revision = Revision {
     ..FIRST
 };
 
+const SETTING: Revision = Revision {
+    setting: 1,
+    ..FIRST
+};
+
 /// Approves a revision. Returns the message of its hold.
 async fn approve(site: &Site, spec: &Value) -> Result<String> {
     site.declare(spec).await?;
@@ -49,22 +54,63 @@ async fn a_step_waits_for_a_handler_that_always_asks_for_another_run() -> Result
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_step_waits_for_a_long_drain() -> Result<()> {
-    let site = start(0, 1, &["lingers"; OWNERS]).await?;
-    approve(&site, &BROKEN.spec()).await?;
-    site.pass(22 * 60).await?;
-    ensure_one_is_broken(site).await
+async fn an_upgrade_that_goes_on_later_needs_an_approval_to_leave_each_step() -> Result<()> {
+    let site = start(0, 1, &["idles"; OWNERS]).await?;
+    let message = approve(&site, &Revision { image: 1, ..FIRST }.spec()).await?;
+    ensure!(
+        message.contains("so each step will wait for you"),
+        "{message}"
+    );
+    for step in 1..=3 {
+        site.pass(40).await?;
+        let rollout = &site.status().await?["rollout"];
+        ensure!(
+            rollout["stage"] == "Held" && rollout["step"] == step,
+            "{rollout}"
+        );
+        control::approve(&site.client(), &site.configurator().await?, None).await?;
+    }
+    site.until("/rollout/stage", "Promoted").await?;
+    site.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_step_waits_for_an_object_whose_handler_says_that_it_is_not_ready() -> Result<()> {
+    let site = start_machines("upgrade", &["objects"; OWNERS]).await?;
+    site.declare(&machine(SETTING, "upgrade")).await?;
+    site.pass(60).await?;
+    let rollout = &site.status().await?["rollout"];
+    let is_explained = text(rollout, "/message").contains("its handler reports Migrating");
+    ensure!(rollout["step"] == 1 && is_explained, "{rollout}");
+    site.stop().await
+}
+
+#[tokio::test(start_paused = true)]
+async fn what_only_a_tick_does_is_unknown() -> Result<()> {
+    let nightly = |revision: Revision| {
+        let mut spec = revision.spec();
+        spec["watch"] = json!({"schedule": {"cron": "30 2 * * *"}});
+        spec
+    };
+    for (habit, summary) in [
+        ("nightly", "0 unchanged; 1 unknown"),
+        ("hashes", "(/data/setting). To roll"),
+    ] {
+        let site = start(0, 1, &[habit]).await?;
+        site.declare(&nightly(FIRST)).await?;
+        site.pass(10).await?;
+        let message = approve(&site, &nightly(SETTING)).await?;
+        ensure!(message.contains(summary), "{message}");
+        site.stop().await?;
+    }
+    Ok(())
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_revision_that_only_recurs_is_promoted() -> Result<()> {
-    for (habit, minutes) in [("sleeps", 1), ("lingers", 11)] {
+    for (habit, minutes) in [("sleeps", 1), ("recurs", 11)] {
         let site = start(0, 1, &[habit]).await?;
-        let mut spec = Revision {
-            setting: 1,
-            ..FIRST
-        }
-        .spec();
+        let mut spec = SETTING.spec();
         spec["module"]["rollout"] = json!({"rehearse": {"holdOn": []}});
         site.declare(&spec).await?;
         site.pass(minutes * 60).await?;
@@ -114,12 +160,8 @@ async fn the_phase_that_an_upkeep_starts_is_rehearsed_and_tested_in_its_step() -
 
 #[tokio::test(start_paused = true)]
 async fn the_further_runs_of_an_upkeep_are_rehearsed() -> Result<()> {
-    let setting = Revision {
-        setting: 1,
-        ..FIRST
-    };
     for (habit, revision, summary) in [
-        ("hashes", setting, "1 restarts a Deployment"),
+        ("hashes", SETTING, "1 restarts a Deployment"),
         ("idles", BROKEN, "1 unknown"),
     ] {
         let site = start_machines("upgrade", &[habit]).await?;
