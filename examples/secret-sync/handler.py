@@ -45,7 +45,7 @@ def from_google(cluster: Cluster, path: str, key: str) -> Data:
 def from_azure(cluster: Cluster, path: str, key: str) -> Data:
     response = cluster.fetch(f"endpoint://azure/{quote(path, safe='')}?api-version=7.4")
     value = body_of(response, path).get("value")
-    return {} if value is None else {key: encoded(value)}
+    return {key: encoded(value)} if isinstance(value, str) else {}
 
 
 def body_of(response: HttpResponse, path: str) -> Any:

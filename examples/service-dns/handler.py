@@ -122,7 +122,7 @@ def in_azure(cluster: Cluster, label: str, owner: str, wanted: Wanted) -> None:
         cluster.send(f"delete-{kind}", http.send("DELETE", urls[kind], headers={"if-match": owned[kind]["etag"]}))
     for kind, values in wanted.items():
         mark = f"{owner} {' '.join(values).rstrip('.')}"
-        if marks.get(kind) != mark:
+        if marks.get(kind) != mark or owned[kind]["properties"].get("TTL") != TTL:
             addresses = [{"ipv4Address" if kind == "A" else "ipv6Address": value} for value in values]
             content = {"CNAMERecord": {"cname": values[0]}} if kind == "CNAME" else {f"{kind}Records": addresses}
             metadata = owned[kind]["properties"]["metadata"] if kind in owned else {}
